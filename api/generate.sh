@@ -10,6 +10,6 @@ trap 'rm -rf "$tools"' EXIT
 (cd ../tools && go build -o "$tools/" tool)
 go build -o "$tools/protoc-gen-openapi" ./openapi
 PATH="$tools:$PATH" buf generate --path risknet --output "$out"
-sums() { sha256sum buf.gen.yaml ../tools/go.mod risknet/v1/*.proto v1/*.proto && (cd "$out" && sha256sum v1/*.pb.go v1/openapi.json); }
+sums() { sha256sum buf.gen.yaml ../tools/go.mod risknet/v1/*.proto && (cd "$out" && sha256sum v1/*.pb.go v1/openapi.json); }
 sums > "$tools/sum"
 cp "$tools/sum" "$out/v1/generated.sum"

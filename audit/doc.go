@@ -10,7 +10,4 @@
 //
 // Everything here runs on the caller's goroutine and ends with its context; a
 // Replica has one user at a time.
-//
-// This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
-// and the types that those three expose.
 package audit

@@ -11,6 +11,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/serving"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
 )
@@ -73,13 +74,13 @@ func (r *Replica) replayInto(to *store.Store, size uint64) error {
 	return nil
 }
 
-// Past returns a [node.Past] that answers payment checks from the replica's state. The secret keys
+// Past returns a [serving.Historical] that answers payment checks from the replica's state. The secret keys
 // are used to hash identifiers into tokens.
 //
 // The replica must have been created with [Options.Bodies]. A body holds the content of a listing,
 // and may have been lost since, for example by an erasure or a revision; see [LossCause]. Answers
 // that depend on a lost body may be wrong. [Replica.StateAt] detects such answers.
-func (r *Replica) Past(ctx context.Context, keys []node.TokenKey) (*node.Past, error) {
+func (r *Replica) Past(ctx context.Context, keys []serving.TokenKey) (*serving.Historical, error) {
 	clock, err := r.store.Clock()
 	if err != nil {
 		return nil, err
@@ -87,10 +88,10 @@ func (r *Replica) Past(ctx context.Context, keys []node.TokenKey) (*node.Past, e
 	return node.NewPast(ctx, r.store, keys, time.UnixMilli(clock.Time))
 }
 
-// PastState is a [node.Past] with a keyring that hashes identifiers into tokens. It also knows
+// PastState is a [serving.Historical] with a keyring that hashes identifiers into tokens. It also knows
 // which listings have since lost their bodies.
 type PastState struct {
-	*node.Past
+	*serving.Historical
 	Keyring *client.Keyring
 	replica *Replica
 	lost    *lostListings
@@ -102,7 +103,7 @@ func (s *PastState) Close() error { return s.replica.Close() }
 // StateAt is like [Replica.Past], but the result can also check payments with unhashed identifiers.
 // Checks are evaluated at the given time. If that time is zero or precedes the replica's last leaf,
 // the leaf's timestamp is used instead.
-func (r *Replica) StateAt(ctx context.Context, keys []node.TokenKey, at time.Time) (*PastState, error) {
+func (r *Replica) StateAt(ctx context.Context, keys []serving.TokenKey, at time.Time) (*PastState, error) {
 	clock, err := r.store.Clock()
 	if err != nil {
 		return nil, err
@@ -130,7 +131,7 @@ func (r *Replica) StateAt(ctx context.Context, keys []node.TokenKey, at time.Tim
 //
 // The receiver is a value for compatibility with released programs.
 func (s PastState) Check(ctx context.Context, req *apiv1.CheckRequest) (*apiv1.CheckResponse, error) {
-	answer, err := s.Past.Check(ctx, req)
+	answer, err := s.Historical.Check(ctx, req)
 	if err != nil {
 		return nil, err
 	}
@@ -142,7 +143,7 @@ func (s *PastState) CheckQuestion(ctx context.Context, q *client.Question) (*api
 	var unknownErr error
 	answer, err := q.AskOffline(ctx, s.Keyring, func(ctx context.Context, req *apiv1.CheckRequest) (*apiv1.CheckResponse, error) {
 		unknownErr = s.lost.errorFor(req)
-		return s.Past.Check(ctx, req)
+		return s.Historical.Check(ctx, req)
 	})
 	if err != nil {
 		return nil, err

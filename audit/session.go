@@ -15,6 +15,7 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/serving"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -123,7 +124,7 @@ func (s *Session) Verify(ctx context.Context, v Verification) (*VerificationResu
 // StateAt rebuilds the state at a past ledger size, so that payments can be checked against it; see
 // [Replica.StateAt]. Data erased since then is missing. The report describes the applied part of the
 // ledger.
-func (s *Session) StateAt(ctx context.Context, signed *SignedCheckpoint, size uint64, at time.Time, keys []node.TokenKey, o Options) (*PastState, *Report, error) {
+func (s *Session) StateAt(ctx context.Context, signed *SignedCheckpoint, size uint64, at time.Time, keys []serving.TokenKey, o Options) (*PastState, *Report, error) {
 	o.Network, o.Bodies = s.Network, true
 	replica, report, err := VerifyAt(ctx, s.Log, signed, size, o)
 	if err != nil {
@@ -149,7 +150,7 @@ func (s *Session) Nodes(ctx context.Context) ([]*apiv1.Node, error) {
 
 // TokenKeys returns the keys for hashing identifiers. It fetches the current keys from the
 // session's node, and adds older keys from the given file if it exists.
-func (s *Session) TokenKeys(ctx context.Context, file string) ([]node.TokenKey, error) {
+func (s *Session) TokenKeys(ctx context.Context, file string) ([]serving.TokenKey, error) {
 	conn, err := client.DialNode(s.Profile.Endpoint, s.TLS)
 	if err != nil {
 		return nil, err
@@ -164,7 +165,7 @@ func (s *Session) TokenKeys(ctx context.Context, file string) ([]node.TokenKey, 
 		return keys, nil
 	}
 	for _, key := range fileKeys {
-		if !slices.ContainsFunc(keys, func(k node.TokenKey) bool { return k.Epoch == key.Epoch }) {
+		if !slices.ContainsFunc(keys, func(k serving.TokenKey) bool { return k.Epoch == key.Epoch }) {
 			keys = append(keys, key)
 		}
 	}
@@ -172,15 +173,15 @@ func (s *Session) TokenKeys(ctx context.Context, file string) ([]node.TokenKey, 
 }
 
 // TokenKeys fetches the current keys for hashing identifiers from a node.
-func TokenKeys(ctx context.Context, tokensClient apiv1.TokensClient) ([]node.TokenKey, error) {
+func TokenKeys(ctx context.Context, tokensClient apiv1.TokensClient) ([]serving.TokenKey, error) {
 	response, err := tokensClient.Keyring(ctx, &apiv1.KeyringRequest{})
 	if err != nil {
 		return nil, fmt.Errorf("token key: %w", err)
 	}
-	var keys []node.TokenKey
+	var keys []serving.TokenKey
 	for _, k := range response.Keys {
 		if len(k.Secret) == 32 {
-			keys = append(keys, node.TokenKey{Epoch: risk.Epoch(k.Epoch), Secret: [32]byte(k.Secret)})
+			keys = append(keys, serving.TokenKey{Epoch: risk.Epoch(k.Epoch), Secret: [32]byte(k.Secret)})
 		}
 	}
 	return keys, nil

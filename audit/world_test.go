@@ -20,6 +20,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/sys/timelimit"
 	"github.com/risknet/risknet/internal/testkit/await"
 	"github.com/risknet/risknet/internal/testkit/quicktests"
@@ -274,5 +275,5 @@ func (network *testNetwork) verifierOf(node int) ledger.Verifier {
 }
 
 func nodeKey(dir string) (ed25519.PrivateKey, error) {
-	return node.LoadSigningKey(filepath.Join(dir, "log.key"))
+	return identity.LoadSigningKey(filepath.Join(dir, "log.key"))
 }

@@ -12,7 +12,4 @@
 // brake with invented accounts or devices.
 //
 // [DayCounter] holds the counts of one day. It uses no clock and does no I/O.
-//
-// This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
-// and the types that those three expose.
 package brake

@@ -15,7 +15,4 @@
 // runs [Checker.Run], which builds the base again. Any number of goroutines may call Check, each
 // with its own [Query], and all other methods of Checker. Those that change the view replace it
 // with a compare-and-swap.
-//
-// This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
-// and the types that those three expose.
 package check

@@ -12,24 +12,24 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/testkit/await"
-	nodes "github.com/risknet/risknet/node"
 )
 
 // writeCertificate writes a member certificate to the profile's files. It is valid for a year from
 // issued.
-func writeCertificate(t *testing.T, ca *nodes.Authority, network string, issued time.Time, profile *client.Profile) {
+func writeCertificate(t *testing.T, ca *identity.Authority, network string, issued time.Time, profile *client.Profile) {
 	t.Helper()
-	cert, key, err := ca.Issue(nodes.Identity{Network: network, Institution: "acme", Role: nodes.RoleMember, Name: "teller"}, nil, issued)
+	cert, key, err := ca.Issue(identity.Identity{Network: network, Institution: "acme", Role: identity.RoleMember, Name: "teller"}, nil, issued)
 	err = errors.Join(err, os.WriteFile(profile.Certificate, cert, 0o600), os.WriteFile(profile.Key, key, 0o600))
 	if err != nil {
 		t.Fatal(err)
 	}
 }
 
-func newAuthority(t *testing.T, network string, profile *client.Profile) *nodes.Authority {
+func newAuthority(t *testing.T, network string, profile *client.Profile) *identity.Authority {
 	t.Helper()
-	ca, err := nodes.NewAuthority(network, time.Now().AddDate(-2, 0, 0))
+	ca, err := identity.NewAuthority(network, time.Now().AddDate(-2, 0, 0))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -38,9 +38,9 @@ func newAuthority(t *testing.T, network string, profile *client.Profile) *nodes.
 	return ca
 }
 
-func serverTLS(t *testing.T, ca *nodes.Authority, network string) *tls.Config {
+func serverTLS(t *testing.T, ca *identity.Authority, network string) *tls.Config {
 	t.Helper()
-	cert, key, err := ca.Issue(nodes.Identity{Network: network, Institution: "hub", Role: nodes.RoleNode, Name: "n1"}, []string{"127.0.0.1"}, time.Now())
+	cert, key, err := ca.Issue(identity.Identity{Network: network, Institution: "hub", Role: identity.RoleNode, Name: "n1"}, []string{"127.0.0.1"}, time.Now())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -90,9 +90,6 @@ func wantExpiryUnderBothNames(t *testing.T, err error, endsAt time.Time, hasExpi
 	}
 	if got.EndsAt.Unix() != endsAt.Unix() || got.HasExpired != hasExpired {
 		t.Errorf("EndsAt and HasExpired are %v and %t, want %v and %t", got.EndsAt, got.HasExpired, endsAt, hasExpired)
-	}
-	if got.Ends.Unix() != endsAt.Unix() || got.Over != hasExpired {
-		t.Errorf("Ends and Over are %v and %t, want %v and %t", got.Ends, got.Over, endsAt, hasExpired)
 	}
 }
 
@@ -172,7 +169,7 @@ func TestInvalidCertificateError(t *testing.T) {
 			config := serverTLS(t, ca, "net")
 			config.ClientAuth, config.ClientCAs, config.NextProtos = tls.RequireAndVerifyClientCert, x509.NewCertPool(), []string{"h2"}
 			config.ClientCAs.AppendCertsFromPEM(ca.CertificatePEM())
-			cert, key, err := ca.Issue(nodes.Identity{Network: "net", Institution: "hub", Role: nodes.RoleNode, Name: "n1"}, append(c.hosts, "127.0.0.1")[:1], c.nodeIssuedAt)
+			cert, key, err := ca.Issue(identity.Identity{Network: "net", Institution: "hub", Role: identity.RoleNode, Name: "n1"}, append(c.hosts, "127.0.0.1")[:1], c.nodeIssuedAt)
 			if err != nil {
 				t.Fatal(err)
 			}

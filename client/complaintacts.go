@@ -103,7 +103,7 @@ func ExplainActRefusal(name string) error {
 func AcceptableComplaints(list []Objection) (complaints []PreparedComplaint) {
 	for _, objection := range list {
 		if objection.Refusal == "" {
-			complaints = append(complaints, objection.Complaining)
+			complaints = append(complaints, objection.PreparedComplaint)
 		}
 	}
 	return complaints
@@ -178,7 +178,7 @@ func HandleRequest(ctx context.Context, author *Author, text []byte) (result Han
 	if len(list) > 0 {
 		opened := make([]Objection, len(list))
 		for i := range list {
-			opened[i].Complaining = list[i]
+			opened[i].PreparedComplaint = list[i]
 		}
 		if result.LedgerSize, err = openComplaints(ctx, author, opened); err != nil {
 			return result, err

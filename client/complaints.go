@@ -276,7 +276,7 @@ func (s *Sealer) Seal(content ComplaintContent, readers ...string) (body risk.Bo
 // Objection is one result of [Sealer.PrepareComplaints]: a complaint, and the receipt to give to the
 // complainant. If the complaint would be refused, Receipt is empty and Refusal holds the reason.
 type Objection struct {
-	Complaining      // the complaint; Complaining is the old name of [PreparedComplaint]
+	PreparedComplaint
 	Receipt, Refusal string
 }
 
@@ -288,8 +288,8 @@ func (s *Sealer) PrepareComplaints(
 	for i, id := range ids {
 		if s.Refusals[i] != "" {
 			list = append(list, Objection{
-				Complaining: PreparedComplaint{Filing: risk.Filing{Listing: id}},
-				Refusal:     s.Refusals[i],
+				PreparedComplaint: PreparedComplaint{Filing: risk.Filing{Listing: id}},
+				Refusal:           s.Refusals[i],
 			})
 			continue
 		}
@@ -302,8 +302,8 @@ func (s *Sealer) PrepareComplaints(
 			return nil, err
 		}
 		list = append(list, Objection{
-			Complaining: PreparedComplaint{Filing: risk.Filing{Listing: id, Complaint: complaint, Ground: ground}, Words: body},
-			Receipt:     receipt,
+			PreparedComplaint: PreparedComplaint{Filing: risk.Filing{Listing: id, Complaint: complaint, Ground: ground}, Words: body},
+			Receipt:           receipt,
 		})
 	}
 	return list, nil

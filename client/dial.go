@@ -267,7 +267,7 @@ func (p *Profile) CheckCertificate(now time.Time) error {
 		return err
 	}
 	if expiry := cert.Leaf.NotAfter; expiry.Sub(now) < RenewWithin {
-		return identity.NewCertificateError(p.Certificate, expiry, !now.Before(expiry))
+		return &identity.CertificateError{File: p.Certificate, EndsAt: expiry, HasExpired: !now.Before(expiry)}
 	}
 	return nil
 }

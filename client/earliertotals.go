@@ -317,7 +317,7 @@ func (s *SettlementReader) readTotal(columns []Column, row *Row, unit AmountUnit
 			figure.Count, err = parseCount(text)
 		case text == "" || c.Field == walletNameField.Name:
 		case c.Field == "rail" || c.Field == "channel" || c.Field == "scene":
-			err = setCategory(&figure.Words, c.Field, text) // Words holds the row's categories
+			err = setCategory(&figure.Dimensions, c.Field, text) // Words holds the row's categories
 		default:
 			if strings.HasPrefix(c.Field, "amount") {
 				amountText = text

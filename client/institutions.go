@@ -254,8 +254,8 @@ func ValidatePurposes(change *risk.SetPurposes, institution *apiv1.Institution) 
 // NamedCommitmentOpening reveals which institution is behind a reporter ID. The ledger stores only a
 // commitment: a salted hash of the institution's name. The opening is the name and the salt.
 type NamedCommitmentOpening struct {
-	Opening // an alias of CommitmentOpening
-	Name    string
+	CommitmentOpening
+	Name string
 }
 
 // LoadOpenings reads the hub's file of admitted institutions, with one line "REPORTER SALT NAME"

@@ -58,7 +58,7 @@ func TestMissingFiguresAreExplained(t *testing.T) {
 func TestReportMarksDaysWithoutHashInLedger(t *testing.T) {
 	profile, public := newDecryptingProfile(t)
 	dimensions := figures.Dimensions{Rail: "unionpay", Channel: "app", Scene: "domestic", Currency: "CNY"}
-	day := &figures.Day{Date: "2026-03-01", Version: 1, Salt: []byte("0123456789abcdef"), Figures: []figures.Figure{{Words: dimensions, Count: 2, Amount: 300}}} // Words holds the categories
+	day := &figures.Day{Date: "2026-03-01", Version: 1, Salt: []byte("0123456789abcdef"), Figures: []figures.Figure{{Dimensions: dimensions, Count: 2, Amount: 300}}} // Words holds the categories
 	committedHash := risk.CommitDay(day.CommitmentText())
 	for _, c := range []struct {
 		name   string

@@ -204,7 +204,7 @@ func (s *SettlementReader) count(
 	if err != nil || s.Book.Twice > duplicates {
 		return err
 	}
-	figure := figures.Figure{Words: dimensions, Count: 1, Amount: payment.Amount}
+	figure := figures.Figure{Dimensions: dimensions, Count: 1, Amount: payment.Amount}
 	s.defaults.recordTypes(columns, row, &figure)
 	s.defaults.recordWallet(columns, row, &figure, isSceneStated)
 	if row.HasOwnZone() {

@@ -78,7 +78,7 @@ func TestWalletNamer(t *testing.T) {
 }
 
 func TestCloseDaysRejectsWalletsBeforeProtocol8(t *testing.T) {
-	day := figures.Day{Date: "2026-12-03", Figures: []figures.Figure{{Words: figures.Dimensions{Scene: "inbound", Currency: "CNY", Wallet: "kplus"}, Count: 1}}} // Words holds the categories
+	day := figures.Day{Date: "2026-12-03", Figures: []figures.Figure{{Dimensions: figures.Dimensions{Scene: "inbound", Currency: "CNY", Wallet: "kplus"}, Count: 1}}} // Words holds the categories
 	_, err := CloseDays(t.Context(), fakeWalletNode{protocol: 7}, []figures.Day{day}, false, time.Date(2026, 12, 5, 0, 0, 0, 0, time.UTC))
 	if err == nil || !strings.Contains(err.Error(), "wallet names need protocol 8") {
 		t.Errorf("got error %v", err)

@@ -36,7 +36,4 @@
 //
 // All methods of [Replica] can be called from any goroutine. Raft's goroutines call the machine as
 // described at [Machine]. [Replica.Stop] waits for all goroutines.
-//
-// This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
-// and the types that those three expose.
 package consensus

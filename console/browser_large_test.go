@@ -76,7 +76,7 @@ func (node *fakeNode) addDailyFigures(t *testing.T) {
 	for i := range institutionCount {
 		for _, date := range []string{endOfLastMonth().Format("2006-01-02"), time.Now().AddDate(0, 0, -1).Format(time.DateOnly)} {
 			text, err := json.Marshal(figures.Day{Date: date, Version: 1, Institution: bankName(i), Figures: []figures.Figure{
-				{Words: figures.Dimensions{Rail: "netsunion", Channel: "qr_static", Scene: "domestic", Country: "CN", Currency: "CNY"}, Count: 2_427_107, Amount: 123_456_789_012}}}) // Words: the dimensions of the figure
+				{Dimensions: figures.Dimensions{Rail: "netsunion", Channel: "qr_static", Scene: "domestic", Country: "CN", Currency: "CNY"}, Count: 2_427_107, Amount: 123_456_789_012}}}) // Words: the dimensions of the figure
 			if err != nil {
 				t.Fatal(err)
 			}

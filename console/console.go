@@ -8,9 +8,6 @@
 // internal/holds, whose file routes.go lists the pages. Package internal/web has what they share.
 //
 // `risknet desk` serves the same pages to a team. The file desk.go says which role may use each.
-//
-// This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
-// and the types that those three expose.
 package console
 
 import (

@@ -77,7 +77,7 @@ func startLargeNetworkConsole(t *testing.T, role string, modifiers ...func(*fake
 	if role != "member" {
 		var namesFile strings.Builder
 		for i := range institutionCount {
-			fmt.Fprintln(&namesFile, &client.NamedCommitmentOpening{Opening: client.CommitmentOpening{Reporter: bankReporterID(i)}, Name: bankName(i)})
+			fmt.Fprintln(&namesFile, &client.NamedCommitmentOpening{CommitmentOpening: client.CommitmentOpening{Reporter: bankReporterID(i)}, Name: bankName(i)})
 		}
 		if err := os.WriteFile(filepath.Join(dir, "openings.txt"), []byte(namesFile.String()), 0o600); err != nil {
 			t.Fatal(err)

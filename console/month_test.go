@@ -22,7 +22,7 @@ func endOfLastMonth() time.Time { return time.Now().AddDate(0, 0, -time.Now().Da
 func dayFiguresJSON(t *testing.T, date string) []byte {
 	t.Helper()
 	text, err := json.Marshal(figures.Day{Date: date, Version: 2, Institution: hostileText, Figures: []figures.Figure{
-		{Words: figures.Dimensions{Rail: hostileText, Channel: hostileText, Scene: "inbound", Country: "TH", Currency: "CNY"}, Count: 12, Amount: 123_456_789_012}}}) // Words: the dimensions of the figure
+		{Dimensions: figures.Dimensions{Rail: hostileText, Channel: hostileText, Scene: "inbound", Country: "TH", Currency: "CNY"}, Count: 12, Amount: 123_456_789_012}}}) // Words: the dimensions of the figure
 	if err != nil {
 		t.Fatal(err)
 	}

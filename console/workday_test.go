@@ -14,10 +14,10 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/sys/loop"
 	"github.com/risknet/risknet/internal/testkit/await"
 	"github.com/risknet/risknet/internal/usecase/joining"
-	"github.com/risknet/risknet/node"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -354,7 +354,7 @@ func TestARequestIsReadAndApproved(t *testing.T) {
 	must(err)
 	key, err := os.ReadFile(filepath.Join(day.Plan.Dir, "ca.key"))
 	must(err)
-	ca, err := node.LoadAuthority(certificate, key)
+	ca, err := identity.LoadAuthority(certificate, key)
 	must(err)
 	grants, err := request.Grants(ca.Network(), joining.Terms{Institution: "acme", Node: "acme-1", Role: "member"})
 	must(err)

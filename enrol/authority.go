@@ -5,13 +5,13 @@ import (
 	"encoding/pem"
 	"fmt"
 
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/node"
 )
 
 // VerifyCA verifies that ca is the certificate authority of the named network, which h administers.
 // The other nodes would refuse a node with a certificate from any other CA.
-func (h *Hub) VerifyCA(ca *node.Authority, network string) error {
+func (h *Hub) VerifyCA(ca *identity.Authority, network string) error {
 	if name := ca.Network(); name != network {
 		return problem.Errorf("ca: the CA belongs to another network, %q, but the profile is for %q; specify the CA certificate and key of %q", name, network, network)
 	}

@@ -21,6 +21,8 @@ import (
 	"github.com/risknet/risknet/internal/access/keyfile"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/config"
+	"github.com/risknet/risknet/node/serving"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -80,7 +82,7 @@ func (o *CreateNetworkOptions) validate() error {
 type networkWriter struct {
 	CreateNetworkOptions
 	dir              *stagedDir
-	ca               *node.Authority
+	ca               *identity.Authority
 	hubID            risk.ID // the hub's id
 	salt             [16]byte
 	firstNodeID      risk.ID // the first node's id
@@ -105,7 +107,7 @@ func CreateNetwork(o CreateNetworkOptions) (*CreatedNetwork, error) {
 		return nil, err
 	}
 	defer f.dir.discard()
-	if f.ca, err = node.NewAuthority(o.Name, o.Now); err != nil {
+	if f.ca, err = identity.NewAuthority(o.Name, o.Now); err != nil {
 		return nil, err
 	}
 	if f.sealingKey, f.publicSealingKey, err = sealed.NewKey(); err != nil {
@@ -160,7 +162,7 @@ func (f *networkWriter) writeAuthority() error {
 // issue issues a certificate of the hub. It saves a copy next to the CA, so that the certificate can be
 // revoked after its holder has left.
 func (f *networkWriter) issue(role, name string, hosts []string) (cert, key []byte, err error) {
-	cert, key, err = f.ca.Issue(node.Identity{Network: f.Name, Institution: f.Institution, Role: role, Name: name}, hosts, f.Now)
+	cert, key, err = f.ca.Issue(identity.Identity{Network: f.Name, Institution: f.Institution, Role: role, Name: name}, hosts, f.Now)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -182,18 +184,18 @@ func (f *networkWriter) writeFirstNode() error {
 	if f.foundingCommands, err = f.commands(); err != nil {
 		return err
 	}
-	checkpointKey, err := node.SigningKeyPEM(f.checkpointKey)
+	checkpointKey, err := identity.KeyPEM(f.checkpointKey)
 	if err != nil {
 		return err
 	}
-	cert, key, err := f.issue(node.RoleNode, f.Node, hostsOf(Request{Raft: f.Raft, API: f.API, HTTP: f.HTTP}))
+	cert, key, err := f.issue(identity.RoleNode, f.Node, hostsOf(Request{Raft: f.Raft, API: f.API, HTTP: f.HTTP}))
 	if err != nil {
 		return err
 	}
-	cfg := node.DefaultConfig()
+	cfg := config.Default()
 	cfg.Name, cfg.ID, cfg.Network, cfg.Reporter = f.Node, f.firstNodeID.String(), f.network.String(), f.hubID.String()
 	cfg.TokenKeys, cfg.LogKey, cfg.Founding = "token.keys", "log.key", "founding.bin"
-	cfg.TLS = node.TLSConfig{CA: "ca.pem", Certificate: "tls.pem", Key: "tls.key"}
+	cfg.TLS = config.TLS{CA: "ca.pem", Certificate: "tls.pem", Key: "tls.key"}
 	cfg.Listen.Raft, cfg.Listen.API, cfg.Listen.HTTP = identity.ListenAddresses(isLocalHost, f.Raft, f.API, f.HTTP)
 	text, err := cfg.YAML()
 	if err != nil {
@@ -201,7 +203,7 @@ func (f *networkWriter) writeFirstNode() error {
 	}
 	return f.writeAll(f.Node, map[string][]byte{
 		configFile: text, "ca.pem": f.ca.CertificatePEM(), "tls.pem": cert, "tls.key": key, "log.key": checkpointKey, "founding.bin": node.FormatFounding(f.foundingCommands),
-		"token.keys": node.FormatTokenKeys([]node.TokenKey{{Epoch: 1, Secret: f.tokenKey}}),
+		"token.keys": node.FormatTokenKeys([]serving.TokenKey{{Epoch: 1, Secret: f.tokenKey}}),
 	})
 }
 
@@ -252,7 +254,7 @@ func (f *networkWriter) sign(params risk.Params) (*risk.Signed, error) {
 // writeHub writes the hub's keys and profile. The profile lists only Threshold keys. The others are
 // spares.
 func (f *networkWriter) writeHub() error {
-	cert, key, err := f.issue(node.RoleHub, f.Institution, nil)
+	cert, key, err := f.issue(identity.RoleHub, f.Institution, nil)
 	if err != nil {
 		return err
 	}
@@ -263,7 +265,7 @@ func (f *networkWriter) writeHub() error {
 	files := map[string][]byte{"tls.pem": cert, "tls.key": key, "outbox.ndjson": outbox}
 	var signingKeyPaths []string
 	for i, key := range f.keys {
-		text, err := node.SigningKeyPEM(key)
+		text, err := identity.KeyPEM(key)
 		if err != nil {
 			return err
 		}
@@ -322,7 +324,7 @@ func (f *networkWriter) writeSigners() error {
 	}
 	for i := range f.keys {
 		name := fmt.Sprintf("signer-%d", i+1)
-		cert, key, err := f.issue(node.RoleHub, name, nil)
+		cert, key, err := f.issue(identity.RoleHub, name, nil)
 		if err != nil {
 			return err
 		}
@@ -353,7 +355,7 @@ func (f *networkWriter) paymentsFolder() string {
 // writePayments writes the TLS files of the hub's payment system. Its certificate has the role member, so a
 // compromised payment server gets none of the hub's permissions.
 func (f *networkWriter) writePayments() error {
-	cert, key, err := f.issue(node.RoleMember, paymentsName, nil)
+	cert, key, err := f.issue(identity.RoleMember, paymentsName, nil)
 	if err != nil {
 		return err
 	}

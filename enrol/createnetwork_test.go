@@ -9,7 +9,7 @@ import (
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/enrol"
-	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/config"
 )
 
 func validCreateOptions(t *testing.T) enrol.CreateNetworkOptions {
@@ -23,7 +23,7 @@ func TestCreateNetworkWritesAllFiles(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	cfg, err := node.LoadConfig(created.Config)
+	cfg, err := config.Load(created.Config)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -19,7 +19,4 @@
 //
 // After a crash, invite the node again. With [Hub.Replace], the new invitation removes the record that the crashed
 // attempt may have left. Comments in the code name the moments at which a crash has such an effect.
-//
-// This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
-// and the types that those three expose.
 package enrol

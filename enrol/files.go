@@ -12,7 +12,7 @@ import (
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/durable"
-	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -148,11 +148,11 @@ func syncDir(path string) error {
 }
 
 func (j *joiner) writeKeys(dir *stagedDir) error {
-	tlsKey, err := node.KeyPEM(j.keys.tls)
+	tlsKey, err := identity.KeyPEM(j.keys.tls)
 	if err != nil {
 		return err
 	}
-	logKey, err := node.SigningKeyPEM(j.keys.log)
+	logKey, err := identity.KeyPEM(j.keys.log)
 	if err != nil {
 		return err
 	}
@@ -163,7 +163,7 @@ func (j *joiner) writeKeys(dir *stagedDir) error {
 // configuration file. buildConfig also sets j.reporter, the id under which the node's institution
 // reports.
 func (j *joiner) buildConfig(a *admission) ([]byte, error) {
-	cfg := node.DefaultConfig()
+	cfg := config.Default()
 	if j.options.Tune != nil {
 		j.options.Tune(&cfg)
 	}
@@ -178,7 +178,7 @@ func (j *joiner) buildConfig(a *admission) ([]byte, error) {
 	}
 	cfg.Name, cfg.ID, cfg.Network = j.terms.Name, a.Node, a.Network
 	cfg.TokenKeys, cfg.LogKey = "token.keys", "log.key"
-	cfg.TLS = node.TLSConfig{CA: "ca.pem", Certificate: "tls.pem", Key: "tls.key"}
+	cfg.TLS = config.TLS{CA: "ca.pem", Certificate: "tls.pem", Key: "tls.key"}
 	cfg.Listen.Raft, cfg.Listen.API, cfg.Listen.HTTP = identity.ListenAddresses(isLocalHost, j.options.Raft, j.options.API, j.options.HTTP)
 	return cfg.YAML()
 }

@@ -8,7 +8,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/serving"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -27,7 +27,7 @@ type Hub struct {
 	// not know it. The id is written to the new node's configuration.
 	Reporter risk.ID
 
-	cachedTokenKeys *[]node.TokenKey // set by Check; a plain slice would stop callers from comparing Hubs with ==
+	cachedTokenKeys *[]serving.TokenKey // set by Check; a plain slice would stop callers from comparing Hubs with ==
 }
 
 // NewHub returns a Hub that signs with the keys of the client's profile.
@@ -116,12 +116,12 @@ func (h *Hub) Register(ctx context.Context, terms Terms, r Request) (Membership,
 
 // matchesEpochs reports whether keys has exactly one key for each epoch, in the same order. An
 // epoch is the numbered period in which one token key is used.
-func matchesEpochs(keys []node.TokenKey, epochs []uint32) bool {
-	return slices.EqualFunc(keys, epochs, func(k node.TokenKey, epoch uint32) bool { return uint32(k.Epoch) == epoch })
+func matchesEpochs(keys []serving.TokenKey, epochs []uint32) bool {
+	return slices.EqualFunc(keys, epochs, func(k serving.TokenKey, epoch uint32) bool { return uint32(k.Epoch) == epoch })
 }
 
 // tokenKeys fetches the token keys that are currently in use from the client's node.
-func (h *Hub) tokenKeys(ctx context.Context) ([]node.TokenKey, error) {
+func (h *Hub) tokenKeys(ctx context.Context) ([]serving.TokenKey, error) {
 	endpoint := h.Client.Endpoint()
 	conn, err := h.Client.Conn(endpoint)
 	if err != nil {
@@ -131,12 +131,12 @@ func (h *Hub) tokenKeys(ctx context.Context) ([]node.TokenKey, error) {
 	if err != nil {
 		return nil, problem.Errorf("token keys: %w; check that the node at %s is running, or try another with --endpoint", err, endpoint)
 	}
-	var keys []node.TokenKey
+	var keys []serving.TokenKey
 	for _, k := range ring.Keys {
 		if len(k.Secret) != 32 {
 			return nil, problem.Errorf("token keys: the key of epoch %d has %d bytes instead of 32; check the token_keys setting of the node at %s", k.Epoch, len(k.Secret), endpoint)
 		}
-		keys = append(keys, node.TokenKey{Epoch: risk.Epoch(k.Epoch), Secret: [32]byte(k.Secret)})
+		keys = append(keys, serving.TokenKey{Epoch: risk.Epoch(k.Epoch), Secret: [32]byte(k.Secret)})
 	}
 	return keys, nil
 }

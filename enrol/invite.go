@@ -13,9 +13,10 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/serving"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -38,8 +39,8 @@ type Membership struct {
 	Origin    string // the name of the network's ledger
 	Network   risk.Hash
 	Node      risk.ID
-	TokenKeys []node.TokenKey // keys for hashing identifiers, one per open epoch
-	Reporter  risk.ID         // the reporting id of the node's institution; zero if unknown
+	TokenKeys []serving.TokenKey // keys for hashing identifiers, one per open epoch
+	Reporter  risk.ID            // the reporting id of the node's institution; zero if unknown
 }
 
 // Registrar adds a node's record to the ledger. The record may have been added even if Register returns an error.
@@ -53,7 +54,7 @@ type Offer struct {
 	Terms
 	Network   string // the network's name, as in certificates
 	Inviter   string // the inviting institution
-	Authority *node.Authority
+	Authority *identity.Authority
 	Registrar Registrar
 	// Listener accepts the joiner's connection. The invitation closes it.
 	Listener net.Listener
@@ -104,7 +105,7 @@ func Open(o Offer) (*Invitation, error) {
 	}
 	host, _, _ := net.SplitHostPort(o.Advertise)
 	now := time.Now()
-	id := node.Identity{Network: o.Network, Institution: o.Inviter, Role: RoleInviter, Name: o.Name}
+	id := identity.Identity{Network: o.Network, Institution: o.Inviter, Role: RoleInviter, Name: o.Name}
 	cert, key, err := o.Authority.Issue(id, []string{host}, now)
 	if err != nil {
 		return nil, problem.Errorf("ca-key: %w; specify the private key that matches the CA certificate", err)
@@ -126,7 +127,7 @@ const maxNameRunes = 63
 // the URI in a certificate.
 func isName(text string) bool {
 	first, _ := utf8.DecodeRuneInString(text)
-	return node.IsName(text) && (unicode.IsLetter(first) || unicode.IsDigit(first)) && utf8.RuneCountInString(text) <= maxNameRunes
+	return identity.IsName(text) && (unicode.IsLetter(first) || unicode.IsDigit(first)) && utf8.RuneCountInString(text) <= maxNameRunes
 }
 
 var nameFormatHint = i18n.Textf("use 1 to 63 characters (letters of any script, digits, dots, dashes, underscores or brackets), starting with a letter or digit")
@@ -302,7 +303,7 @@ func (s *session) approve(ctx context.Context) error {
 
 // admit issues the certificate, registers the node, and sends the certificate and membership to the joiner.
 func (s *session) admit(ctx context.Context) (*Joined, error) {
-	id := node.Identity{Network: s.offer.Network, Institution: s.offer.Institution, Role: node.RoleNode, Name: s.offer.Name}
+	id := identity.Identity{Network: s.offer.Network, Institution: s.offer.Institution, Role: identity.RoleNode, Name: s.offer.Name}
 	cert, err := s.offer.Authority.Certify(s.keyToCertify, id, hostsOf(s.joinRequest), time.Now())
 	if err != nil {
 		return nil, s.sendError(err)

@@ -17,8 +17,11 @@ import (
 	"net"
 	"time"
 
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/config"
+	"github.com/risknet/risknet/node/serving"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -31,7 +34,7 @@ type JoinOptions struct {
 	// or on ":PORT" if the host is not on this machine.
 	Raft, API, HTTP string
 	// Tune, if set, is called to adjust the node's configuration before it is written.
-	Tune func(*node.Config)
+	Tune func(*config.Config)
 	// Dial opens the connection. If it is nil, a net.Dialer is used.
 	Dial func(ctx context.Context, address string) (net.Conn, error)
 	// Waiting, if set, is called once the request is awaiting approval. It receives the invitation's terms and
@@ -124,7 +127,7 @@ func inviterTLS(ca [sha256.Size]byte) *tls.Config {
 		if err := verifyChain(chain[0], chain[1], x509.ExtKeyUsageServerAuth); err != nil {
 			return err
 		}
-		id, err := node.IdentityOf(chain[0])
+		id, err := identity.FromCertificate(chain[0])
 		if err == nil && id.Role != RoleInviter {
 			err = problem.Errorf("its certificate has the role %q instead of the inviter role", id.Role)
 		}
@@ -268,12 +271,12 @@ func (j *joiner) completeDirectory(dir *stagedDir, a *admission) (*JoinedNode, e
 	if err != nil {
 		return nil, err
 	}
-	var tokenKeys []node.TokenKey
+	var tokenKeys []serving.TokenKey
 	for _, k := range a.TokenKeys {
 		if len(k.Secret) != 32 {
 			return nil, problem.Errorf("admission: the token key of epoch %d has %d bytes instead of 32", k.Epoch, len(k.Secret))
 		}
-		tokenKeys = append(tokenKeys, node.TokenKey{Epoch: risk.Epoch(k.Epoch), Secret: [32]byte(k.Secret)})
+		tokenKeys = append(tokenKeys, serving.TokenKey{Epoch: risk.Epoch(k.Epoch), Secret: [32]byte(k.Secret)})
 	}
 	if len(tokenKeys) == 0 {
 		return nil, problem.Errorf("admission: the inviter sent no token key")
@@ -319,8 +322,8 @@ func (j *joiner) checkAdmission(a *admission) error {
 			return fmt.Errorf("certificate: %w", err)
 		}
 	}
-	id, err := node.IdentityOf(leaf)
-	if want := (node.Identity{Network: j.network, Institution: j.terms.Institution, Role: node.RoleNode, Name: j.terms.Name}); err != nil || id != want {
+	id, err := identity.FromCertificate(leaf)
+	if want := (identity.Identity{Network: j.network, Institution: j.terms.Institution, Role: identity.RoleNode, Name: j.terms.Name}); err != nil || id != want {
 		return problem.Errorf("certificate: it was issued for %s instead of %s", id, want)
 	}
 	return nil

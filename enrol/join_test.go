@@ -19,7 +19,9 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -37,7 +39,7 @@ func TestNodeJoins(t *testing.T) {
 	if want := (Terms{Name: "n6", Institution: "member-5", Suffrage: risk.Voter}); hub.registry.terms[0] != want || result.Terms != want {
 		t.Errorf("registered as %+v, joined as %+v", hub.registry.terms[0], result.Terms)
 	}
-	cfg, err := node.LoadConfig(result.Config)
+	cfg, err := config.Load(result.Config)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -45,10 +47,10 @@ func TestNodeJoins(t *testing.T) {
 		t.Errorf("configuration: %+v", cfg)
 	}
 	creds, err := node.LoadCredentials(cfg.TLS.CA, cfg.TLS.Certificate, cfg.TLS.Key)
-	if want := (node.Identity{Network: "testnet", Institution: "member-5", Role: node.RoleNode, Name: "n6"}); err != nil || creds.Identity != want {
+	if want := (identity.Identity{Network: "testnet", Institution: "member-5", Role: identity.RoleNode, Name: "n6"}); err != nil || creds.Identity != want {
 		t.Errorf("certificate: %+v (%v)", creds, err)
 	}
-	logKey, err := node.LoadSigningKey(cfg.LogKey)
+	logKey, err := identity.LoadSigningKey(cfg.LogKey)
 	if err != nil || !slices.Equal(logKey.Public().(ed25519.PublicKey), hub.registry.joinRequests[0].LogKey.Bytes[:]) {
 		t.Errorf("the registered log key is not the one on disk (%v)", err)
 	}
@@ -60,13 +62,13 @@ func TestNodeJoins(t *testing.T) {
 
 // An institution's name may contain Chinese characters and parentheses.
 func TestNonASCIINamesAreAccepted(t *testing.T) {
-	want := node.Identity{Network: "testnet", Institution: "合利宝支付（北京）", Role: node.RoleNode, Name: "上海-1"}
+	want := identity.Identity{Network: "testnet", Institution: "合利宝支付（北京）", Role: identity.RoleNode, Name: "上海-1"}
 	hub := openInvitation(t, func(o *Offer) { o.Name, o.Institution, o.Inviter = want.Name, want.Institution, "清算中心" })
 	result, err := Join(t.Context(), hub.joinOptions())
 	if err != nil {
 		t.Fatal(err)
 	}
-	cfg, err := node.LoadConfig(result.Config)
+	cfg, err := config.Load(result.Config)
 	if err != nil || cfg.Name != want.Name {
 		t.Fatalf("configuration: %+v, %v", cfg, err)
 	}
@@ -217,8 +219,8 @@ func TestExpiredTokenIsRefusedByTheJoiner(t *testing.T) {
 
 func TestJoinerTrustsOnlyAnInviterOfTheRightCA(t *testing.T) {
 	hub := openInvitation(t, nil)
-	certificate := func(ca *node.Authority, role string) tls.Certificate {
-		cert, key, err := ca.Issue(node.Identity{Network: "testnet", Institution: "hub", Role: role, Name: "n6"}, []string{"127.0.0.1"}, time.Now())
+	certificate := func(ca *identity.Authority, role string) tls.Certificate {
+		cert, key, err := ca.Issue(identity.Identity{Network: "testnet", Institution: "hub", Role: role, Name: "n6"}, []string{"127.0.0.1"}, time.Now())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -237,7 +239,7 @@ func TestJoinerTrustsOnlyAnInviterOfTheRightCA(t *testing.T) {
 	}{
 		"another authority":               {certificate(newAuthority(t), RoleInviter), "its CA does not match the token"},
 		"a foreign leaf with the real CA": {foreignLeaf, "could not be verified as the inviter"},
-		"a node of the network":           {certificate(hub.authority, node.RoleNode), `has the role "node"`},
+		"a node of the network":           {certificate(hub.authority, identity.RoleNode), `has the role "node"`},
 		"an inviter without the secret":   {certificate(hub.authority, RoleInviter), "does not know this token's secret"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -285,7 +287,7 @@ func csrFor(name string) *x509.CertificateRequest {
 }
 
 func TestInvalidJoinRequestIsRefused(t *testing.T) {
-	hubURI := (node.Identity{Network: "testnet", Institution: "hub", Role: node.RoleHub, Name: "n6"}).URI()
+	hubURI := (identity.Identity{Network: "testnet", Institution: "hub", Role: identity.RoleHub, Name: "n6"}).URI()
 	withHost, withURI := csrFor("n6"), csrFor("n6")
 	withHost.DNSNames, withURI.URIs = []string{"n1.example"}, append(withURI.URIs, hubURI)
 	for name, c := range map[string]struct {
@@ -393,14 +395,14 @@ func TestJoinerRefusesWrongCertificates(t *testing.T) {
 	hub := openInvitation(t, nil)
 	manual := hub.authenticatedJoiner()
 	other := newAuthority(t)
-	certify := func(ca *node.Authority, id node.Identity, hosts ...string) []byte {
+	certify := func(ca *identity.Authority, id identity.Identity, hosts ...string) []byte {
 		cert, err := ca.Certify(manual.keys.tls.Public(), id, hosts, time.Now())
 		if err != nil {
 			t.Fatal(err)
 		}
 		return cert
 	}
-	right := node.Identity{Network: "testnet", Institution: "member-5", Role: node.RoleNode, Name: "n6"}
+	right := identity.Identity{Network: "testnet", Institution: "member-5", Role: identity.RoleNode, Name: "n6"}
 	wrong := right
 	wrong.Institution = "member-1"
 	stolen, _, err := hub.authority.Issue(right, []string{"127.0.0.1", "n6.example"}, time.Now())

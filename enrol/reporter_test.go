@@ -4,7 +4,7 @@ import (
 	"crypto/tls"
 	"testing"
 
-	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -12,13 +12,13 @@ func TestJoinWritesReportingIDToConfig(t *testing.T) {
 	idFromHub, idFromOperator := risk.ID{5}, risk.ID{6}
 	for name, c := range map[string]struct {
 		hubReporter  risk.ID
-		changeConfig func(*node.Config)
+		changeConfig func(*config.Config)
 		want         string
 	}{
 		"the hub knows the reporting id":                {idFromHub, nil, idFromHub.String()},
 		"the hub does not know the reporting id":        {risk.ID{}, nil, ""},
-		"the operator sets the reporting id":            {risk.ID{}, func(cfg *node.Config) { cfg.Reporter = idFromOperator.String() }, idFromOperator.String()},
-		"the operator overrides the hub's reporting id": {idFromHub, func(cfg *node.Config) { cfg.Reporter = idFromOperator.String() }, idFromOperator.String()},
+		"the operator sets the reporting id":            {risk.ID{}, func(cfg *config.Config) { cfg.Reporter = idFromOperator.String() }, idFromOperator.String()},
+		"the operator overrides the hub's reporting id": {idFromHub, func(cfg *config.Config) { cfg.Reporter = idFromOperator.String() }, idFromOperator.String()},
 	} {
 		t.Run(name, func(t *testing.T) {
 			hub := openInvitation(t, nil)
@@ -29,7 +29,7 @@ func TestJoinWritesReportingIDToConfig(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if cfg, err := node.LoadConfig(files.Config); err != nil || cfg.Reporter != c.want {
+			if cfg, err := config.Load(files.Config); err != nil || cfg.Reporter != c.want {
 				t.Errorf("got reporter %q (error: %v), want %q", cfg.Reporter, err, c.want)
 			}
 		})

@@ -15,7 +15,7 @@ import (
 
 	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/testkit/await"
-	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/serving"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -38,7 +38,7 @@ func (r *registry) Register(_ context.Context, terms Terms, request Request) (Me
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.terms, r.joinRequests = append(r.terms, terms), append(r.joinRequests, request)
-	return Membership{Network: risk.Hash{7}, Origin: "test.example/log", Node: risk.ID{9}, Reporter: r.reporter, TokenKeys: []node.TokenKey{{Epoch: 1, Secret: [32]byte{4}}}}, r.err
+	return Membership{Network: risk.Hash{7}, Origin: "test.example/log", Node: risk.ID{9}, Reporter: r.reporter, TokenKeys: []serving.TokenKey{{Epoch: 1, Secret: [32]byte{4}}}}, r.err
 }
 
 func (r *registry) count() int {
@@ -50,7 +50,7 @@ func (r *registry) count() int {
 // testHub is the machine of a hub's operator, with one open invitation.
 type testHub struct {
 	t          *testing.T
-	authority  *node.Authority
+	authority  *identity.Authority
 	registry   *registry
 	invitation *Invitation
 	notices    chan error
@@ -59,9 +59,9 @@ type testHub struct {
 	err        error
 }
 
-func newAuthority(t *testing.T) *node.Authority {
+func newAuthority(t *testing.T) *identity.Authority {
 	t.Helper()
-	ca, err := node.NewAuthority("testnet", time.Now())
+	ca, err := identity.NewAuthority("testnet", time.Now())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -13,9 +13,6 @@
 //   - changes.go: which changes of an order are allowed
 //   - valid.go: validation of texts, orders and amounts
 //   - notice.go: the text for the merchant
-//
-// This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
-// and the types that those three expose.
 package escrow
 
 import (

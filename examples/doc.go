@@ -3,7 +3,4 @@
 // every program against a real network:
 //
 //	go test -tags examples ./examples
-//
-// This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
-// and the types that those three expose.
 package examples

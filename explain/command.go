@@ -50,10 +50,6 @@ func (effect *Effect) addEffect(english string, args ...any) {
 
 // Explainer describes what commands would do to the network in its current state.
 type Explainer struct {
-	// Note is no longer used. Failures to read the network's state are reported as warnings.
-	//
-	// Deprecated: see [Effect.Warnings].
-	Note func(string)
 	// ReaderProfile holds the keys that decrypt the texts in a draft. If it is nil, encrypted texts
 	// are omitted.
 	ReaderProfile *client.Profile

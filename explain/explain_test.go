@@ -66,7 +66,7 @@ func TestEachCommandIsExplainedInBothLanguages(t *testing.T) {
 	n := &testNetwork{sets: &apiv1.RuleSetsResponse{Active: 1, Off: []*apiv1.RuleOff{{Rule: "payee-black-grave", UntilMs: 1}},
 		RuleSets: []*apiv1.RuleSet{{Version: 1, Hash: []byte("1")}, {Version: 2, Hash: []byte("2")}}}}
 	// A NamedCommitmentOpening links an institution's name to its pseudonymous id.
-	explainer, err := explain.New(t.Context(), n, []client.NamedCommitmentOpening{{Opening: client.CommitmentOpening{Reporter: acmeID, Salt: [16]byte{7}}, Name: "acme"}})
+	explainer, err := explain.New(t.Context(), n, []client.NamedCommitmentOpening{{CommitmentOpening: client.CommitmentOpening{Reporter: acmeID, Salt: [16]byte{7}}, Name: "acme"}})
 	if err != nil {
 		t.Fatal(err)
 	}

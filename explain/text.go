@@ -2,9 +2,6 @@
 // changes and trial results. The command line and the web console share it, so a person who
 // signs a command sees the same description in both. Descriptions are derived from the signed bytes
 // and the current state of the network.
-//
-// This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
-// and the types that those three expose.
 package explain
 
 import (

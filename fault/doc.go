@@ -5,7 +5,4 @@
 // a test build (`-tags faults`) a point that was armed ends the process there
 // with SIGKILL, so that a test can be sure to have crashed at that very step.
 // Points are named "room: step" and each name stands once in the source.
-//
-// This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
-// and the types that those three expose.
 package fault

@@ -1,9 +1,6 @@
 // Package fields describes each field of a message: its JSON name, its English and Chinese labels,
 // and how it is displayed and parsed. The command line, the console, and file import and export
 // share these descriptions.
-//
-// This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
-// and the types that those three expose.
 package fields
 
 import (

@@ -16,7 +16,7 @@ import (
 // Figure is the count and total amount of the payments that share the same [Dimensions], such as
 // channel, currency and scene. The scene is domestic, inbound or outbound.
 type Figure struct {
-	Words        // the figure's Dimensions, embedded under their former name
+	Dimensions
 	Count  int64 `json:"count"`
 	Amount int64 `json:"amount"` // in minor units
 }
@@ -220,7 +220,7 @@ func (b *Book) mergeWallet(earlier *countedPayment, date string, dims Dimensions
 // describeDifferences lists the fields in which a payment differs from an earlier payment with the
 // same transaction ID.
 func (b *Book) describeDifferences(earlier countedPayment, date string, dims Dimensions, amount int64) i18n.Text {
-	earlierDims, differences := earlier.figure.Words, i18n.List{}
+	earlierDims, differences := earlier.figure.Dimensions, i18n.List{}
 	if earlier.amount != amount && earlierDims.Currency == dims.Currency {
 		differences = append(differences, i18n.Textf("amount (%s earlier, %s here)", Money(earlier.amount, earlierDims.Currency), Money(amount, dims.Currency)))
 	}
@@ -254,7 +254,7 @@ func (b *Book) newFigure(date string, dims Dimensions) *Figure {
 	if b.days[date] == nil {
 		b.days[date] = map[Dimensions]*Figure{}
 	}
-	figure := &Figure{Words: dims}
+	figure := &Figure{Dimensions: dims}
 	b.days[date][dims] = figure
 	return figure
 }
@@ -266,7 +266,7 @@ func (b *Book) Days() (days []Day) {
 		for _, figure := range b.days[date] {
 			day.Figures = append(day.Figures, *figure)
 		}
-		slices.SortFunc(day.Figures, func(a, b Figure) int { return a.compare(&b.Words) })
+		slices.SortFunc(day.Figures, func(a, b Figure) int { return a.compare(&b.Dimensions) })
 		days = append(days, day)
 	}
 	return days

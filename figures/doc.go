@@ -7,7 +7,4 @@
 //
 // The package counts payments, not risk checks. The two numbers differ, because a payment may be
 // checked twice or not at all.
-//
-// This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
-// and the types that those three expose.
 package figures

@@ -89,10 +89,10 @@ func RenameWallets(figures []Figure, rename func(wallet string) string) []Figure
 
 // Merge sorts figures and sums the figures with equal [Dimensions]. It modifies the slice in place.
 func Merge(figures []Figure) []Figure {
-	slices.SortFunc(figures, func(a, b Figure) int { return a.compare(&b.Words) }) // Words is the embedded Dimensions, under its old name
+	slices.SortFunc(figures, func(a, b Figure) int { return a.compare(&b.Dimensions) }) // Words is the embedded Dimensions, under its old name
 	merged := figures[:0]
 	for _, f := range figures {
-		if last := len(merged) - 1; last >= 0 && merged[last].Words == f.Words {
+		if last := len(merged) - 1; last >= 0 && merged[last].Dimensions == f.Dimensions {
 			merged[last].Count, merged[last].Amount = addCapped(merged[last].Count, f.Count), addCapped(merged[last].Amount, f.Amount)
 			continue
 		}

@@ -12,7 +12,4 @@
 //
 // Only one goroutine may use an Edge at a time. All other values and functions can be used from any
 // goroutine.
-//
-// This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
-// and the types that those three expose.
 package ledger

@@ -15,6 +15,7 @@ import (
 	"github.com/risknet/risknet/internal/problem/alarmkind"
 	"github.com/risknet/risknet/internal/sys/durable"
 	"github.com/risknet/risknet/ledger"
+	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/node/env"
 )
 
@@ -59,7 +60,7 @@ func openAnchor(dir string, self incarnation) (*anchor, error) {
 }
 
 // readAnchoredPosition returns the last position of a stopped node, or zero if the anchor is unreadable.
-func readAnchoredPosition(cfg *Config) ledger.Anchor {
+func readAnchoredPosition(cfg *config.Config) ledger.Anchor {
 	self, err := incarnationFromConfig(cfg)
 	if err != nil {
 		return ledger.Anchor{}

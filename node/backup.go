@@ -11,13 +11,11 @@ import (
 
 	backupformat "github.com/risknet/risknet/internal/format/backup"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/node/system"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
 )
-
-// BackupInfo describes the content of a backup.
-type BackupInfo = store.ArchiveInfo
 
 // hasOnlyVote reports whether this node is the network's only voter.
 func (n *Node) hasOnlyVote() bool {
@@ -34,31 +32,31 @@ func (n *Node) hasOnlyVote() bool {
 const verifyPrefix = "risknet-verify-"
 
 // VerifyBackup checks a backup. It unpacks the state into a temporary directory under scratch.
-func VerifyBackup(ctx context.Context, backup *os.File, scratch string) (BackupInfo, error) {
+func VerifyBackup(ctx context.Context, backup *os.File, scratch string) (store.ArchiveInfo, error) {
 	removeOldVerifications(scratch)
 	b, err := backupformat.Open(backup)
 	if err != nil {
-		return BackupInfo{}, err
+		return store.ArchiveInfo{}, err
 	}
 	if err := b.VerifyOwnData(ctx); err != nil {
-		return BackupInfo{}, err
+		return store.ArchiveInfo{}, err
 	}
 	archive, size, err := b.OpenState()
 	if err != nil {
-		return BackupInfo{}, err
+		return store.ArchiveInfo{}, err
 	}
 	defer archive.Close()
 	if err := requireSpaceToUnpack(size, scratch); err != nil {
-		return BackupInfo{}, problem.Errorf("scratch: %w, or use another directory", err)
+		return store.ArchiveInfo{}, problem.Errorf("scratch: %w, or use another directory", err)
 	}
 	dir, err := os.MkdirTemp(scratch, verifyPrefix+"*")
 	if err != nil {
-		return BackupInfo{}, problem.Errorf("scratch: %w; specify a writable directory", err)
+		return store.ArchiveInfo{}, problem.Errorf("scratch: %w; specify a writable directory", err)
 	}
 	defer os.RemoveAll(dir)
 	lock, err := lockData(dir)
 	if err != nil {
-		return BackupInfo{}, err
+		return store.ArchiveInfo{}, err
 	}
 	defer lock.Close()
 	info, err := store.ReadArchive(filepath.Join(dir, "state"), contextReader{ctx, archive}, store.Options{Logger: slog.New(slog.DiscardHandler)})
@@ -117,7 +115,7 @@ func (s contextReader) Read(p []byte) (int, error) {
 // nextIncarnation returns an incarnation numbered higher than those in the anchor and data
 // directories. The number is never 1, because the node may have run before even if its incarnation
 // files are missing.
-func nextIncarnation(cfg *Config) (incarnation, error) {
+func nextIncarnation(cfg *config.Config) (incarnation, error) {
 	self, err := incarnationFromConfig(cfg)
 	if err != nil {
 		return self, err
@@ -132,7 +130,7 @@ func nextIncarnation(cfg *Config) (incarnation, error) {
 }
 
 // incarnationFromConfig returns the first incarnation of the node that cfg describes.
-func incarnationFromConfig(cfg *Config) (self incarnation, err error) {
+func incarnationFromConfig(cfg *config.Config) (self incarnation, err error) {
 	if self.Node, err = risk.ParseID(cfg.ID); err != nil {
 		return self, err
 	}

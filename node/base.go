@@ -7,22 +7,24 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/consensus"
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/sys/pace"
 	"github.com/risknet/risknet/internal/sys/trustedtime"
+	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/risk"
 )
 
 // base holds the fields shared by all components of a node. They are not reassigned while the node
 // is open.
 type base struct {
-	cfg     Config
+	cfg     config.Config
 	env     Environment
 	id      risk.ID
 	network risk.Hash
 	process process
 	log     *slog.Logger
 	now     func() time.Time
-	creds   *Credentials
+	creds   *identity.Credentials
 	gate    consensus.Gate // lets tests cut the node's connections
 	peers   *peers
 	data    *dataDir

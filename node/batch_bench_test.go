@@ -7,6 +7,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/node/wire"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/token"
@@ -121,7 +122,7 @@ func BenchmarkBatch(b *testing.B) {
 				node.features.answers.Recorder = nil
 			}
 			service, messages := node.newChecks(), node.unlistedBatches(c.raw)
-			response, caller := &wire.RawResponse{}, Identity{Institution: "member", Role: RoleHub}
+			response, caller := &wire.RawResponse{}, identity.Identity{Institution: "member", Role: identity.RoleHub}
 			b.ReportAllocs()
 			b.ResetTimer()
 			for i := 0; i < b.N; i += benchBatch {

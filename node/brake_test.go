@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/node/serving"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -59,7 +60,7 @@ func TestPastCheckReproducesBrakedRules(t *testing.T) {
 	node.activateDenyAboveRule(100)
 	node.checker.Brake(node.checker.Load().Program.Hash(), []string{"too-large"})
 	original := node.checkPayment(500, newPayer(1), newShop(1))
-	past, err := NewPast(t.Context(), node.store, []TokenKey{{Epoch: 1, Secret: [32]byte{1, 31: 9}}}, node.at)
+	past, err := NewPast(t.Context(), node.store, []serving.TokenKey{{Epoch: 1, Secret: [32]byte{1, 31: 9}}}, node.at)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -93,7 +94,7 @@ func TestPastCheckReproducesStagedRuleSet(t *testing.T) {
 	node.activateDenyAboveRule(200)
 	node.applyCommand(node.hub, &risk.NodeRecord{Node: risk.ID{5}, Name: "n5", Institution: "Bank", Raft: "r:1", API: "a:1", HTTP: "h:1", Suffrage: risk.NonVoter, LogKey: newReporter('n', 1).publicKey(0)}, nil, nil)
 	node.applyCommand(node.hub, &risk.SetRulesStage{Version: node.publishDenyAboveRule(100), Stage: risk.RulesAtSomeInstitutions, StopLimitPPM: risk.DefaultStopLimit, Institutions: []string{"Bank"}}, nil, nil)
-	past, err := NewPast(t.Context(), node.store, []TokenKey{{Epoch: 1, Secret: [32]byte{1, 31: 9}}}, node.at)
+	past, err := NewPast(t.Context(), node.store, []serving.TokenKey{{Epoch: 1, Secret: [32]byte{1, 31: 9}}}, node.at)
 	if err != nil {
 		t.Fatal(err)
 	}

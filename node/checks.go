@@ -9,11 +9,13 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/payment"
 	"github.com/risknet/risknet/internal/payment/blame"
 	"github.com/risknet/risknet/internal/payment/outcome"
 	"github.com/risknet/risknet/internal/payment/stored"
 	"github.com/risknet/risknet/node/brake"
+	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/node/decisions"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/links"
@@ -37,12 +39,12 @@ func (n *Node) newChecks() *serving.Service {
 		Keys:        n.keys,
 		Metrics:     n.metrics.checks,
 
-		StageOf: func(caller Identity) (*serving.AnswerUsage, error) {
+		StageOf: func(caller identity.Identity) (*serving.AnswerUsage, error) {
 			return n.access.usageOf(caller, &n.institution.answerUsage)
 		},
 		CallerOf:   callerOf,
 		IsServed:   n.access.isServed,
-		MaySendRaw: func(caller Identity) error { return n.access.mayUse(caller, doorRaw) }, // unhashed identifiers
+		MaySendRaw: func(caller identity.Identity) error { return n.access.mayUse(caller, doorRaw) }, // unhashed identifiers
 		Record:     newAnswerRecorder(n.features.lookback, n.rules.brake, n.features.links),
 		Prefetch:   n.rules.brake.PrefetchPayer,
 		Unrecorded: n.features.lookback.CountDropped, // counts the answers that Record dropped
@@ -54,8 +56,8 @@ func (n *Node) newChecks() *serving.Service {
 
 // newAnswerRecorder returns a callback that passes each answer to the components that record
 // payments. The callback reports whether the journal of past answers dropped the record.
-func newAnswerRecorder(journal *lookback.Keeper, ruleBrake *brake.Keeper, merchants *links.Keeper) func(*Identity, *check.Query, *risk.Verdict) (dropped bool) {
-	return func(caller *Identity, q *check.Query, v *risk.Verdict) (dropped bool) {
+func newAnswerRecorder(journal *lookback.Keeper, ruleBrake *brake.Keeper, merchants *links.Keeper) func(*identity.Identity, *check.Query, *risk.Verdict) (dropped bool) {
+	return func(caller *identity.Identity, q *check.Query, v *risk.Verdict) (dropped bool) {
 		if v.Advice == risk.Allow {
 			ruleBrake.RecordPayer(q)
 		}
@@ -66,12 +68,9 @@ func newAnswerRecorder(journal *lookback.Keeper, ruleBrake *brake.Keeper, mercha
 	}
 }
 
-// A Past is a service that answers checks as of an earlier time; see [serving.Historical].
-type Past = serving.Historical
-
-// NewPast returns a Past that answers checks from st as of the given time. keys holds the available
+// NewPast returns a service that answers checks from st as of the given time. keys holds the available
 // token keys; st determines which of them are used.
-func NewPast(ctx context.Context, st *store.Store, keys []TokenKey, at time.Time) (*Past, error) {
+func NewPast(ctx context.Context, st *store.Store, keys []serving.TokenKey, at time.Time) (*serving.Historical, error) {
 	return serving.NewHistorical(ctx, st, keys, at)
 }
 
@@ -207,7 +206,7 @@ func parseFinding(finding string) blame.Outcome {
 
 // AddDemoPayments seeds a stopped test node with synthetic hourly payment counts, so that the node
 // has a baseline of normal traffic. Package usual stores that baseline.
-func AddDemoPayments(cfg Config, institution string, past []*apiv1.PaymentHour) error {
+func AddDemoPayments(cfg config.Config, institution string, past []*apiv1.PaymentHour) error {
 	id, err := risk.ParseID(cfg.ID)
 	if err != nil {
 		return fmt.Errorf("id: %w", err)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/durable"
+	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
 )
@@ -20,7 +21,7 @@ const cleanBackupFile = "cleaning.backup"
 // Clean rewrites a stopped node's data into new files, so that deleted data no longer remains on
 // disk. The node then starts as it does after [Restore]. If Clean is interrupted, it must be run
 // again.
-func Clean(ctx context.Context, cfg Config) (info BackupInfo, err error) {
+func Clean(ctx context.Context, cfg config.Config) (info store.ArchiveInfo, err error) {
 	backupPath := filepath.Join(cfg.Data, cleanBackupFile)
 	if _, err := os.Lstat(backupPath); errors.Is(err, fs.ErrNotExist) {
 		if err := writeCleanBackup(ctx, &cfg, backupPath); err != nil {
@@ -50,7 +51,7 @@ func Clean(ctx context.Context, cfg Config) (info BackupInfo, err error) {
 }
 
 // writeCleanBackup writes the backup atomically.
-func writeCleanBackup(ctx context.Context, cfg *Config, backupPath string) error {
+func writeCleanBackup(ctx context.Context, cfg *config.Config, backupPath string) error {
 	lock, err := lockData(cfg.Data)
 	if err != nil {
 		return err
@@ -97,7 +98,7 @@ func requireMajorityWithout(s *store.Store, nodeID string) error {
 	return nil
 }
 
-func removeData(cfg *Config) error {
+func removeData(cfg *config.Config) error {
 	lock, err := lockData(cfg.Data)
 	if err != nil {
 		return err

@@ -19,6 +19,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/consensus"
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/problem/alarmkind"
 	"github.com/risknet/risknet/risk"
 )
@@ -242,7 +243,7 @@ func (c *cloneDetector) historyOf(node risk.ID) *processHistory {
 // isDuplicateCaller reports whether conn comes from a different process than the process at the
 // node's recorded address. It may query that address. callerProcess is known to have been alive
 // after the logical time aliveAfter.
-func (r *replication) isDuplicateCaller(ctx context.Context, nodeIdentity Identity, callerProcess process, aliveAfter uint64, conn *tls.Conn) bool {
+func (r *replication) isDuplicateCaller(ctx context.Context, nodeIdentity identity.Identity, callerProcess process, aliveAfter uint64, conn *tls.Conn) bool {
 	record := r.findPeerRecord(func(record *risk.NodeRecord) bool {
 		return record.Name == nodeIdentity.Name && record.Institution == nodeIdentity.Institution
 	})
@@ -459,7 +460,7 @@ func (r *recovery) askPeersAboutClone(ctx context.Context, peerClocks map[nodeAd
 func (r *replication) answerCloneQuery(ctx context.Context, req *apiv1.NodeStatusRequest, resp *apiv1.NodeStatusResponse) {
 	grpcPeer, ok := peer.FromContext(ctx)
 	nodeIdentity, callerProcess := callerOf(ctx), parseProcess(req.Process)
-	if !ok || nodeIdentity.Role != RoleNode || callerProcess == (process{}) {
+	if !ok || nodeIdentity.Role != identity.RoleNode || callerProcess == (process{}) {
 		return
 	}
 	record := r.findPeerRecord(func(node *risk.NodeRecord) bool {

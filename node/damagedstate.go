@@ -11,6 +11,7 @@ import (
 	"github.com/risknet/risknet/fault"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/durable"
+	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/store"
 )
 
@@ -21,7 +22,7 @@ var errStateMissing = problem.Errorf("%w: the state is missing", store.ErrDamage
 
 // isStateMissing reports whether the state's directory is absent or empty, although the anchor
 // shows that this node has applied entries.
-func isStateMissing(cfg *Config) bool {
+func isStateMissing(cfg *config.Config) bool {
 	entries, err := os.ReadDir(filepath.Join(cfg.Data, "state"))
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return false // opening the state reports the error
@@ -30,7 +31,7 @@ func isStateMissing(cfg *Config) bool {
 }
 
 // verifyState reads the whole state of a stopped node. It reports damage as store.ErrDamaged.
-func verifyState(ctx context.Context, cfg *Config) error {
+func verifyState(ctx context.Context, cfg *config.Config) error {
 	_, err := withState(cfg, func(s *store.Store, _ *RecoverInfo) error {
 		_, err := s.VerifyAll(ctx)
 		return err
@@ -60,7 +61,7 @@ func (r *recovery) rebuildFromLog(ctx context.Context) (isRebuilt bool, err erro
 }
 
 // replaceDamagedState moves the state aside, and puts the state from newDir in its place.
-func replaceDamagedState(cfg *Config, newDir string, now time.Time) error {
+func replaceDamagedState(cfg *config.Config, newDir string, now time.Time) error {
 	// If we crash here, the next start finds the damage again.
 	fault.Point("node: log replayed")
 	if err := putAside(cfg.Data, nextIncarnationNumber(0, now), "state"); err != nil {
@@ -82,7 +83,7 @@ func replaceDamagedState(cfg *Config, newDir string, now time.Time) error {
 }
 
 // withReplayedState passes a directory with a temporary replacement for the damaged state to use.
-func withReplayedState(ctx context.Context, cfg *Config, use func(dir string) error) error {
+func withReplayedState(ctx context.Context, cfg *config.Config, use func(dir string) error) error {
 	replay, err := newLogReplay(cfg)
 	if err != nil {
 		return err

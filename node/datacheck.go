@@ -8,11 +8,13 @@ import (
 	"slices"
 	"strings"
 
+	"log/slog"
+
 	"github.com/risknet/risknet/fault"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/problem/alarmkind"
 	"github.com/risknet/risknet/internal/sys/durable"
-	"log/slog"
+	"github.com/risknet/risknet/node/config"
 )
 
 // A node that starts from outdated data could contradict its earlier votes and acknowledgements.
@@ -193,10 +195,10 @@ func hasFilesIn(dataPath string, subdirs []string) (bool, error) {
 
 func (r *recovery) untrustedFile() string { return untrustedPath(&r.cfg) }
 
-func untrustedPath(cfg *Config) string { return filepath.Join(cfg.Data, "doubt") }
+func untrustedPath(cfg *config.Config) string { return filepath.Join(cfg.Data, "doubt") }
 
 // isMarkedDiverged reports whether the node has recorded that its ledger differs from the network's.
-func isMarkedDiverged(cfg *Config) bool {
+func isMarkedDiverged(cfg *config.Config) bool {
 	text, err := os.ReadFile(untrustedPath(cfg))
 	marked := untrustedError{reason: string(text)}
 	return err == nil && marked.hasDiverged()
@@ -209,7 +211,7 @@ const (
 
 // newIncarnation begins a new incarnation. It writes the number to the anchor, moves the old data
 // aside, and finally writes the number to the data directory.
-func newIncarnation(cfg *Config, self incarnation) error {
+func newIncarnation(cfg *config.Config, self incarnation) error {
 	if err := self.write(cfg.Anchor); err != nil {
 		return err
 	}

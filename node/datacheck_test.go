@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/ledger"
+	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -151,9 +152,9 @@ func TestAnchorIsMonotonic(t *testing.T) {
 
 // createNodeDirs creates the directories of a node with data of the given incarnation, and
 // returns the node's configuration.
-func createNodeDirs(t testing.TB, number uint64) *Config {
+func createNodeDirs(t testing.TB, number uint64) *config.Config {
 	t.Helper()
-	cfg := &Config{ID: testIncarnation(1).Node.String(), Network: testIncarnation(1).Network.String(), Data: t.TempDir(), Anchor: t.TempDir()}
+	cfg := &config.Config{ID: testIncarnation(1).Node.String(), Network: testIncarnation(1).Network.String(), Data: t.TempDir(), Anchor: t.TempDir()}
 	for _, name := range incarnationDirs {
 		if err := os.MkdirAll(filepath.Join(cfg.Data, name), 0o700); err != nil {
 			t.Fatal(err)
@@ -216,7 +217,7 @@ func TestNextIncarnationIsNeverReused(t *testing.T) {
 	if next, err := nextIncarnation(cfg); err != nil || next.Number != last+1<<40+1 {
 		t.Errorf("with a stored number above the current Unix time in ms: got %+v, %v; want that number plus 1", next, err)
 	}
-	emptyCfg := &Config{ID: cfg.ID, Network: cfg.Network, Data: t.TempDir(), Anchor: t.TempDir()}
+	emptyCfg := &config.Config{ID: cfg.ID, Network: cfg.Network, Data: t.TempDir(), Anchor: t.TempDir()}
 	if next, err := nextIncarnation(emptyCfg); err != nil || next.Number < uint64(time.Now().Add(-time.Hour).UnixMilli()) {
 		t.Errorf("without any files: %+v, %v", next, err)
 	}
@@ -224,7 +225,7 @@ func TestNextIncarnationIsNeverReused(t *testing.T) {
 
 func TestNodeIsReadOnlyWhileTheDiskIsFull(t *testing.T) {
 	freeBytes := uint64(5000)
-	cfg := &Config{Data: t.TempDir(), Disk: DiskConfig{Reserve: 1000}}
+	cfg := &config.Config{Data: t.TempDir(), Disk: config.Disk{Reserve: 1000}}
 	d, err := openDisk(cfg, func(string) (uint64, error) { return freeBytes, nil })
 	if err != nil {
 		t.Fatal(err)

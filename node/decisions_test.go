@@ -8,6 +8,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/node/answers"
+	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/node/decisions"
 )
 
@@ -15,12 +16,12 @@ import (
 // later. Every answer must carry a response code for payment hosts.
 func TestAnswerHasIDAndResponseCode(t *testing.T) {
 	node := newTestNode(t)
-	node.cfg.ResponseCodes = DefaultConfig().ResponseCodes
-	node.creds = &Credentials{Identity: identity.Identity{Institution: "acme"}}
+	node.cfg.ResponseCodes = config.Default().ResponseCodes
+	node.creds = &identity.Credentials{Identity: identity.Identity{Institution: "acme"}}
 	node.storeDecisions(t)
 	check := func(institution string) *apiv1.CheckResponse {
 		t.Helper()
-		answer, err := node.newChecks().Answer(t.Context(), &apiv1.CheckRequest{NoSubjects: true, Payment: &apiv1.Payment{TransactionId: "T-1"}}, Identity{Institution: institution, Role: RoleMember})
+		answer, err := node.newChecks().Answer(t.Context(), &apiv1.CheckRequest{NoSubjects: true, Payment: &apiv1.Payment{TransactionId: "T-1"}}, identity.Identity{Institution: institution, Role: identity.RoleMember})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -46,7 +47,7 @@ func TestAnswerHasIDAndResponseCode(t *testing.T) {
 // storeDecisions enables the recording of answers, with the default settings.
 func (node *testNode) storeDecisions(tb testing.TB) {
 	tb.Helper()
-	node.cfg.Decisions = DefaultConfig().Decisions
+	node.cfg.Decisions = config.Default().Decisions
 	err := node.features.answers.Close()
 	if err != nil {
 		tb.Fatal(err)

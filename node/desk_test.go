@@ -9,9 +9,11 @@ import (
 
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/node/brake"
+	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/node/internal/losses"
 	"github.com/risknet/risknet/node/internal/owncontrols"
 	"github.com/risknet/risknet/node/internal/ownrules"
+	"github.com/risknet/risknet/node/serving"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
 )
@@ -52,8 +54,8 @@ func newTestNode(t testing.TB) *testNode {
 	t.Helper()
 	node := &testNode{stoppedNode: newStoppedNode(t), at: time.UnixMilli(1_750_000_000_000),
 		hub: newReporter('h', 2), acquirer: newReporter('a', 1), bank: newReporter('b', 1)}
-	secret := TokenKey{Epoch: 1, Secret: [32]byte{1, 31: 9}}
-	node.keys, node.network, node.cfg.Stale, node.cfg.Journal = node.newKeys([]TokenKey{secret}), risk.Hash{}, DefaultConfig().Stale, DefaultConfig().Journal
+	secret := serving.TokenKey{Epoch: 1, Secret: [32]byte{1, 31: 9}}
+	node.keys, node.network, node.cfg.Stale, node.cfg.Journal = node.newKeys([]serving.TokenKey{secret}), risk.Hash{}, config.Default().Stale, config.Default().Journal
 	node.cfg.Data, node.cfg.Anchor = t.TempDir(), t.TempDir()
 	node.now = func() time.Time { return node.at }
 	node.openState()

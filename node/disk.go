@@ -10,6 +10,7 @@ import (
 
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/problem/alarmkind"
+	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/node/env"
 )
 
@@ -34,7 +35,7 @@ type disk struct {
 // to disk.
 const startReserveDivisor = 8
 
-func openDisk(cfg *Config, free func(string) (uint64, error)) (*disk, error) {
+func openDisk(cfg *config.Config, free func(string) (uint64, error)) (*disk, error) {
 	d := &disk{dir: cfg.Data, reserve: uint64(cfg.Disk.Reserve), free: free, hasRecords: recordsChecks(cfg)}
 	d.anchor = anchorDisk{dir: cfg.Anchor, minFree: min(d.reserve, minAnchorBytes)}
 	if err := d.anchor.measure(free); err != nil {

@@ -7,12 +7,13 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
 )
 
 func TestSnapshotNeedsSpaceForItselfAndItsState(t *testing.T) {
-	cfg := Config{Disk: DiskConfig{Reserve: 1000}}
+	cfg := config.Config{Disk: config.Disk{Reserve: 1000}}
 	d, err := openDisk(&cfg, func(string) (uint64, error) { return 1200, nil })
 	if err != nil {
 		t.Fatal(err)
@@ -70,7 +71,7 @@ func TestBackupIsUnpackedOnlyIfThereIsSpace(t *testing.T) {
 	}
 	_, err = VerifyBackup(t.Context(), huge, dir)
 	expectRefusal("scratch: ", err)
-	cfg := Config{Data: dir, Anchor: dir, ID: risk.ID{1}.String(), Network: risk.Hash{1}.String()}
+	cfg := config.Config{Data: dir, Anchor: dir, ID: risk.ID{1}.String(), Network: risk.Hash{1}.String()}
 	_, err = Restore(t.Context(), cfg, huge)
 	expectRefusal("data: ", err)
 }

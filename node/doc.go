@@ -15,7 +15,4 @@
 //
 // [New] opens a node, and [Node.Run] runs it until its context is done. Call each once. The other
 // methods may be called from any goroutine.
-//
-// This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
-// and the types that those three expose.
 package node

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/problem"
 )
 
@@ -19,7 +20,7 @@ var editorDoors = []string{
 }
 
 // requireEditor applies the setting "editors" to a caller whom the table has let in.
-func (a *access) requireEditor(caller Identity, door string) error {
+func (a *access) requireEditor(caller identity.Identity, door string) error {
 	editors := a.cfg.Editors
 	if len(editors) == 0 || !slices.Contains(editorDoors, door) || slices.Contains(editors, caller.Name) {
 		return nil
@@ -29,7 +30,7 @@ func (a *access) requireEditor(caller Identity, door string) error {
 }
 
 // requireFeedReader applies the setting "feed_readers" to a caller whom the table has let in.
-func (a *access) requireFeedReader(caller Identity, door string) error {
+func (a *access) requireFeedReader(caller identity.Identity, door string) error {
 	if door != apiv1.Feed_ReadFeed_FullMethodName || slices.Contains(a.cfg.FeedReaders, caller.Name) {
 		return nil
 	}

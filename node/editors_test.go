@@ -3,6 +3,8 @@ package node
 import (
 	"regexp"
 	"testing"
+
+	"github.com/risknet/risknet/internal/access/identity"
 )
 
 // A new method of these services is taken for a change, unless its name says that it reads.
@@ -13,7 +15,7 @@ func TestOnlyEditorsChangeExceptionsAndOwnRules(t *testing.T) {
 	own := a.creds.Identity.Institution
 	for _, row := range permissions {
 		mayUse := func(institution, name string) bool {
-			return a.mayUse(Identity{Institution: institution, Role: RoleMember, Name: name}, row.Door) == nil
+			return a.mayUse(identity.Identity{Institution: institution, Role: identity.RoleMember, Name: name}, row.Door) == nil
 		}
 		a.cfg.Editors = nil
 		isOpen, isOpenToOthers := mayUse(own, "till"), mayUse("another", "li")

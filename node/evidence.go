@@ -16,14 +16,16 @@ import (
 	"google.golang.org/grpc/peer"
 	"google.golang.org/grpc/status"
 
+	"log/slog"
+
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/consensus"
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/problem/alarmkind"
 	"github.com/risknet/risknet/ledger"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
-	"log/slog"
 )
 
 // peerQueryTimeout is how long a starting node waits for its peers. A peer that does not respond in
@@ -66,7 +68,7 @@ func (s *peerService) Witness(ctx context.Context, req *apiv1.WitnessRequest) (*
 // certificate.
 type witnessReply struct {
 	*apiv1.WitnessResponse
-	from   Identity
+	from   identity.Identity
 	number uint64 // our incarnation number, parsed from Server; 0 if unknown
 }
 
@@ -98,7 +100,7 @@ func (e *witnessReply) isEmpty() bool { return e.Size == 0 && e.CurrentTerm == 0
 
 // gatherWitnessReplies calls Witness at all addresses concurrently, and returns one response per node.
 // refused is the number of peers that rejected the call because they do not know this node.
-func gatherWitnessReplies(ctx context.Context, p *peers, self risk.ID, addresses []nodeAddress) (evidence map[Identity]witnessReply, refused int) {
+func gatherWitnessReplies(ctx context.Context, p *peers, self risk.ID, addresses []nodeAddress) (evidence map[identity.Identity]witnessReply, refused int) {
 	ctx, cancel := context.WithTimeout(ctx, peerQueryTimeout)
 	defer cancel()
 	answers, errs := make([]*witnessReply, len(addresses)), make([]error, len(addresses))
@@ -107,7 +109,7 @@ func gatherWitnessReplies(ctx context.Context, p *peers, self risk.ID, addresses
 		wg.Go(func() { answers[i], errs[i] = callWitness(ctx, p, self, address) })
 	}
 	wg.Wait()
-	evidence = map[Identity]witnessReply{}
+	evidence = map[identity.Identity]witnessReply{}
 	for i, answer := range answers {
 		if answer != nil {
 			evidence[answer.from] = *answer
@@ -182,7 +184,7 @@ func (r *recovery) verifyFreshness(ctx context.Context, logEnd logPosition) erro
 
 // queryPeers calls Witness on some peers. It drops impossible responses and describes them in
 // the returned error.
-func (r *recovery) queryPeers(ctx context.Context, addresses []nodeAddress) (map[Identity]witnessReply, error) {
+func (r *recovery) queryPeers(ctx context.Context, addresses []nodeAddress) (map[identity.Identity]witnessReply, error) {
 	evidence, _ := gatherWitnessReplies(ctx, r.peers, r.id, addresses)
 	var errs []error
 	for from, answer := range evidence {
@@ -220,7 +222,7 @@ func compareWithPeer(answer *witnessReply, self incarnation, logEnd logPosition,
 // rebuildSources returns the names of the ready voters whose ledger has at least the given size. It
 // also returns how many such voters are needed before this node may discard its data. That number
 // is a majority of the other known voters, so that one faulty voter cannot cause data loss.
-func (r *recovery) rebuildSources(evidence map[Identity]witnessReply, minSize uint64) (ready []string, needed int) {
+func (r *recovery) rebuildSources(evidence map[identity.Identity]witnessReply, minSize uint64) (ready []string, needed int) {
 	voters := 0
 	for _, p := range r.peerDirectory.newest() {
 		if !p.Voter {
@@ -309,7 +311,7 @@ func adviceForTooFewVoters(hasReadyVoter bool) string {
 }
 
 // beginRebuild begins a new incarnation, numbered higher than every earlier one.
-func (r *recovery) beginRebuild(untrusted *untrustedError, evidence map[Identity]witnessReply) error {
+func (r *recovery) beginRebuild(untrusted *untrustedError, evidence map[identity.Identity]witnessReply) error {
 	number := max(r.self.Number, untrusted.laterIncarnationNumber)
 	for _, seen := range evidence {
 		number = max(number, seen.number)

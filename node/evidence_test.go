@@ -19,6 +19,7 @@ import (
 	"google.golang.org/grpc/credentials"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/testkit/await"
 	"github.com/risknet/risknet/ledger"
 	"github.com/risknet/risknet/node/answers"
@@ -115,12 +116,12 @@ func (s fakePeer) Witness(context.Context, *apiv1.WitnessRequest) (*apiv1.Witnes
 type stoppedNode struct {
 	*Node
 	t      testing.TB
-	ca     *Authority
+	ca     *identity.Authority
 	others []knownPeer
 }
 
 func newStoppedNode(t testing.TB) *stoppedNode {
-	ca, err := NewAuthority("net", time.Now())
+	ca, err := identity.NewAuthority("net", time.Now())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -143,9 +144,9 @@ func newStoppedNode(t testing.TB) *stoppedNode {
 	return n
 }
 
-func (n *stoppedNode) credentials(name string) *Credentials {
+func (n *stoppedNode) credentials(name string) *identity.Credentials {
 	n.t.Helper()
-	cert, key, err := n.ca.Issue(Identity{Network: "net", Institution: "member", Role: RoleNode, Name: name}, []string{"127.0.0.1"}, time.Now())
+	cert, key, err := n.ca.Issue(identity.Identity{Network: "net", Institution: "member", Role: identity.RoleNode, Name: name}, []string{"127.0.0.1"}, time.Now())
 	dir := n.t.TempDir()
 	files := map[string][]byte{"ca.pem": n.ca.CertificatePEM(), "c.pem": cert, "k.pem": key}
 	for file, text := range files {

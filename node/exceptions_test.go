@@ -8,6 +8,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/node/wire"
 	"github.com/risknet/risknet/risk"
 )
@@ -18,12 +19,12 @@ import (
 // use the old one are rejected.
 func TestNewExceptionScopeInvalidatesKeyring(t *testing.T) {
 	node := newTestNode(t)
-	ownCaller, otherCaller := node.creds.Identity, Identity{Institution: "other", Role: RoleMember}
+	ownCaller, otherCaller := node.creds.Identity, identity.Identity{Institution: "other", Role: identity.RoleMember}
 	keyringBefore, err := node.keys.Keyring(node.store, true)
 	if err != nil {
 		t.Fatal(err)
 	}
-	check := func(caller Identity, scopesVersion uint64) codes.Code {
+	check := func(caller identity.Identity, scopesVersion uint64) codes.Code {
 		_, err := node.newChecks().Answer(t.Context(), &apiv1.CheckRequest{ScopesVersion: scopesVersion,
 			Subjects: []*apiv1.Subject{{Kind: "ip", Tokens: []*apiv1.AskedToken{{Epoch: 1, Token: make([]byte, 16), Scope: &apiv1.Scope{Family: 1, Length: 32}}}}}}, caller)
 		return status.Code(err)
@@ -43,7 +44,7 @@ func TestNewExceptionScopeInvalidatesKeyring(t *testing.T) {
 	keyringAfter, _ := node.keys.Keyring(node.store, true)
 	otherKeyring, _ := node.keys.Keyring(node.store, false)
 	for name, tc := range map[string]struct {
-		caller  Identity
+		caller  identity.Identity
 		version uint64
 		want    codes.Code
 	}{

@@ -15,7 +15,9 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/ledger"
+	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/ledgerhttp"
 	"github.com/risknet/risknet/risk"
@@ -56,8 +58,8 @@ func NewFakeCluster(t testing.TB, nodes, voters int) *FakeCluster {
 			record.Suffrage = risk.Voter
 		}
 		dir := t.TempDir()
-		b := &base{id: record.Node, cfg: Config{Data: dir, Anchor: dir}, log: c.log, now: c.now,
-			creds: &Credentials{Identity: Identity{Institution: record.Institution, Role: RoleNode, Name: record.Name}}}
+		b := &base{id: record.Node, cfg: config.Config{Data: dir, Anchor: dir}, log: c.log, now: c.now,
+			creds: &identity.Credentials{Identity: identity.Identity{Institution: record.Institution, Role: identity.RoleNode, Name: record.Name}}}
 		m := &Member{Record: record, checkpoints: newCheckpoints(b, newRecovery(b, nil, nil), nil, nil, key)}
 		m.ask = func(ctx context.Context, callee *risk.NodeRecord, note []byte) (*apiv1.CosignResponse, error) {
 			return c.requestCosignature(ctx, m, callee, note)

@@ -10,6 +10,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/ledger"
 	"github.com/risknet/risknet/node/answers"
 	"github.com/risknet/risknet/node/closeddays"
@@ -88,7 +89,7 @@ func (n *Node) newEnv() *env.Env {
 		Dial: func(record *risk.NodeRecord) (grpc.ClientConnInterface, error) {
 			return n.peers.dial(addressOf(record))
 		},
-		MayUse: func(caller Identity, resource string) error { return n.access.mayUse(caller, resource) }}
+		MayUse: func(caller identity.Identity, resource string) error { return n.access.mayUse(caller, resource) }}
 }
 
 // openFeatures opens all features. The state must be open.
@@ -190,11 +191,11 @@ type lazyCheckService struct {
 	maxAge time.Duration
 }
 
-func (c lazyCheckService) Payer(caller Identity, subjects []*apiv1.Subject) ([]check.Subject, error) {
+func (c lazyCheckService) Payer(caller identity.Identity, subjects []*apiv1.Subject) ([]check.Subject, error) {
 	return c.get().Payer(caller, subjects)
 }
 
-func (c lazyCheckService) StrictestListingAdvice(ctx context.Context, req *apiv1.CheckRequest, caller Identity) (risk.Advice, uint64, error) {
+func (c lazyCheckService) StrictestListingAdvice(ctx context.Context, req *apiv1.CheckRequest, caller identity.Identity) (risk.Advice, uint64, error) {
 	req.MaxAgeMs = c.maxAge.Milliseconds() // only payments rely on the last good copy
 	return c.get().StrictestListingAdvice(ctx, req, caller)
 }

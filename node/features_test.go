@@ -6,6 +6,7 @@ import (
 	"google.golang.org/grpc/peer"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -29,7 +30,7 @@ func TestJournalFindsACheckInTheLog(t *testing.T) {
 func TestOnlyTheOwnInstitutionSeesHowMuchANodeRecords(t *testing.T) {
 	node := newTestNode(t)
 	for institution, isShown := range map[string]bool{node.features.env.Institution(): true, "rival": false} {
-		ctx := peer.NewContext(t.Context(), &peer.Peer{AuthInfo: callerInfo{identity: Identity{Institution: institution}}})
+		ctx := peer.NewContext(t.Context(), &peer.Peer{AuthInfo: callerInfo{identity: identity.Identity{Institution: institution}}})
 		if recording := node.features.recordingFor(ctx, node.disk); (recording != nil) != isShown {
 			t.Errorf("%s sees %v", institution, recording)
 		}

@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/risknet/risknet/node/serving"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -24,7 +25,7 @@ func FuzzFoundingFile(f *testing.F) {
 }
 
 func FuzzTokenKeyFile(f *testing.F) {
-	f.Add(string(FormatTokenKeys([]TokenKey{{Epoch: 7}})))
+	f.Add(string(FormatTokenKeys([]serving.TokenKey{{Epoch: 7}})))
 	f.Add("1 zz\n# comment\n")
 	f.Fuzz(func(t *testing.T, text string) {
 		path := filepath.Join(t.TempDir(), "token.keys")

@@ -7,6 +7,7 @@ import (
 
 	"google.golang.org/grpc/codes"
 
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/node/serving"
 	"github.com/risknet/risknet/node/wire"
@@ -74,7 +75,7 @@ func (a *access) loadGuests() error {
 }
 
 // guestWithID returns the caller's institution if it is a guest with a reporting id, and nil otherwise.
-func (a *access) guestWithID(caller Identity) *guest {
+func (a *access) guestWithID(caller identity.Identity) *guest {
 	g := a.guests[caller.Institution]
 	if g == nil || g.reporter.IsZero() || a.isOwnInstitution(caller) {
 		return nil
@@ -88,7 +89,7 @@ var unrestrictedUsage serving.AnswerUsage
 // usageOf returns the stage and purposes that apply to a caller's checks. own belongs to the node's
 // institution. It also applies to the hub and to auditors, so that they can test an applicant's node.
 // Other members get no restriction, because the node cannot know their stage.
-func (a *access) usageOf(caller Identity, own *serving.AnswerUsage) (*serving.AnswerUsage, error) {
+func (a *access) usageOf(caller identity.Identity, own *serving.AnswerUsage) (*serving.AnswerUsage, error) {
 	g := a.guestWithID(caller)
 	switch {
 	case g != nil && g.stage.Load() == 0:
@@ -97,14 +98,14 @@ func (a *access) usageOf(caller Identity, own *serving.AnswerUsage) (*serving.An
 		return nil, wire.Refuse(codes.Unavailable, a.unknownGuestError(caller))
 	case g != nil:
 		return &g.usage, nil
-	case a.isOwnInstitution(caller) || caller.Role != RoleMember:
+	case a.isOwnInstitution(caller) || caller.Role != identity.RoleMember:
 		return own, nil
 	}
 	return &unrestrictedUsage, nil
 }
 
 // validateGuestStage returns an error if the caller is a guest whose stage closes the door.
-func (a *access) validateGuestStage(caller Identity, door string) error {
+func (a *access) validateGuestStage(caller identity.Identity, door string) error {
 	g := a.guestWithID(caller)
 	if g == nil || !slices.Contains(bulkReads, door) {
 		return nil
@@ -118,7 +119,7 @@ func (a *access) validateGuestStage(caller Identity, door string) error {
 	return nil
 }
 
-func (a *access) unknownGuestError(caller Identity) error {
+func (a *access) unknownGuestError(caller identity.Identity) error {
 	return problem.Errorf(
 		"serves: node %s is configured with a reporter id for %s that is not in its ledger; ask %s to correct it in node.yaml",
 		a.cfg.Name, caller.Institution, a.creds.Identity.Institution)

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -26,12 +27,12 @@ func TestAnotherNodeAtTheAddressIsRefused(t *testing.T) {
 
 func TestNodeMayAskOnlyAboutItself(t *testing.T) {
 	a := newStoppedNode(t).access
-	n2 := Identity{Network: "net", Institution: "member", Role: RoleNode, Name: "n2"}
+	n2 := identity.Identity{Network: "net", Institution: "member", Role: identity.RoleNode, Name: "n2"}
 	ownID, otherID := risk.ID{2}, risk.ID{3}
 	if err := errors.Join(a.requireRecord(n2), a.requireOwnID(n2, otherID.String())); err != nil {
 		t.Errorf("a node without records: %v", err)
 	}
-	a.records.Store(&nodeRecords{nodes: map[Identity][]risk.ID{n2: {ownID}}})
+	a.records.Store(&nodeRecords{nodes: map[identity.Identity][]risk.ID{n2: {ownID}}})
 	for node, allowed := range map[string]bool{ownID.String(): true, otherID.String(): false, "": false} {
 		if err := a.requireOwnID(n2, node); (err == nil) != allowed {
 			t.Errorf("n2 asking about node %q: unexpected result %v", node, err)

@@ -3,6 +3,7 @@ package node
 import (
 	"testing"
 
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -14,8 +15,8 @@ func TestInitialSyncAcceptsUnknownServer(t *testing.T) {
 	record := &risk.NodeRecord{Node: risk.ID{7}, Name: "n7", Institution: "hub", Raft: "a:1", API: "a:2", HTTP: "a:3", Suffrage: risk.Voter, LogKey: risk.PublicKey{Algorithm: risk.Ed25519}}
 	node.applyCommand(node.hub, record, nil, nil)
 	unknownServer, recordedServer := serverID(risk.ID{8}, 1), serverID(record.Node, 1)
-	n7 := raftPeer{replication: node.replication, identity: Identity{Institution: "hub", Name: "n7", Role: RoleNode}}
-	n9 := raftPeer{replication: node.replication, identity: Identity{Institution: "hub", Name: "n9", Role: RoleNode}}
+	n7 := raftPeer{replication: node.replication, identity: identity.Identity{Institution: "hub", Name: "n7", Role: identity.RoleNode}}
+	n9 := raftPeer{replication: node.replication, identity: identity.Identity{Institution: "hub", Name: "n9", Role: identity.RoleNode}}
 	expectMayUse := func(p raftPeer, server string, want bool) {
 		t.Helper()
 		if err := p.SpeaksFor(server); (err == nil) != want { // verifies that p may use this server id

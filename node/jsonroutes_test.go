@@ -21,7 +21,9 @@ import (
 	"google.golang.org/grpc/tap"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/testkit/await"
+	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/node/serving"
 	"github.com/risknet/risknet/risk"
 )
@@ -46,7 +48,7 @@ var listedPhoneRequests = map[string]string{
 // newJSONNode returns a node of the institution "member", with a guest and a listed phone.
 func newJSONNode(t *testing.T) *testNode {
 	node := newTestNode(t)
-	node.cfg.Limits = DefaultConfig().Limits
+	node.cfg.Limits = config.Default().Limits
 	node.cfg.Limits.Message, node.cfg.Limits.SizeWait = 20_000, time.Nanosecond
 	node.addListings(node.acquirer, 1, "13912340001")
 	node.access.guests["guest"] = &guest{reporter: node.bank.id}
@@ -78,7 +80,7 @@ type jsonCaller struct {
 
 func (node *testNode) dialJSON(t *testing.T, institution, role string) *jsonCaller {
 	t.Helper()
-	cert, key, err := node.ca.Issue(Identity{Network: "net", Institution: institution, Role: role, Name: "payments"}, nil, time.Now())
+	cert, key, err := node.ca.Issue(identity.Identity{Network: "net", Institution: institution, Role: role, Name: "payments"}, nil, time.Now())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -179,8 +181,8 @@ func TestFastJSONRouteAnswersAndCountsLikeTheOrdinaryOne(t *testing.T) {
 	node.metrics.checks = serving.NewMetrics(registry)
 	node.startHTTP(t)
 	callers := []*jsonCaller{
-		node.dialJSON(t, "member", RoleMember), node.dialJSON(t, "guest", RoleMember),
-		node.dialJSON(t, "other", RoleMember), node.dialJSON(t, "other", RoleOperator),
+		node.dialJSON(t, "member", identity.RoleMember), node.dialJSON(t, "guest", identity.RoleMember),
+		node.dialJSON(t, "other", identity.RoleMember), node.dialJSON(t, "other", identity.RoleOperator),
 	}
 	before := node.checkCounts(registry)
 	want := sendRandomChecks(callers, ordinaryRoute)
@@ -209,7 +211,7 @@ func TestJSONBatchHasTheSameLimitsOnBothRoutes(t *testing.T) {
 	node := newJSONNode(t)
 	node.startHTTP(t)
 	for _, query := range []string{"", ordinaryRoute} {
-		c, path := node.dialJSON(t, "member", RoleMember), jsonBatchPath+query
+		c, path := node.dialJSON(t, "member", identity.RoleMember), jsonBatchPath+query
 		c.expect(path, jsonBatchOf(slices.Repeat([]string{"{}"}, 1025)...), "at most 1024")
 		longest := fmt.Sprintf("%*s", node.cfg.Limits.Message, jsonBatchOf(slices.Repeat([]string{listedPhoneJSON}, 64)...))
 		c.expect(path, longest, `"listed":true`)
@@ -226,7 +228,7 @@ func TestChangesApplyToTheNextRequestOnAConnection(t *testing.T) {
 	node := newJSONNode(t)
 	node.startHTTP(t)
 	for path, body := range listedPhoneRequests {
-		c := node.dialJSON(t, "guest", RoleMember)
+		c := node.dialJSON(t, "guest", identity.RoleMember)
 		c.expect(path, body, `"listed":true`)
 
 		today := node.at
@@ -244,7 +246,7 @@ func TestChangesApplyToTheNextRequestOnAConnection(t *testing.T) {
 		g.usage.Set(&risk.Institution{Stage: risk.StageSuspended, Purposes: risk.AllPurposes})
 		c.expect(path, body, `"unenforced":true`)
 
-		node.applyCommand(node.hub, &risk.RevokeCertificate{Fingerprint: risk.Hash(FingerprintOf(c.certificate)), Reason: "lost"}, nil, nil)
+		node.applyCommand(node.hub, &risk.RevokeCertificate{Fingerprint: risk.Hash(identity.FingerprintOf(c.certificate)), Reason: "lost"}, nil, nil)
 		if got := c.post(path, "", body); got != "closed" {
 			t.Errorf("%s: after the revocation, got %s", path, got)
 		}
@@ -256,7 +258,7 @@ func TestOverloadRefusesChecksOnBothJSONRoutes(t *testing.T) {
 	node.cfg.Limits.CheckWait = time.Nanosecond
 	node.startHTTP(t)
 	for path, body := range listedPhoneRequests {
-		c, head := node.dialJSON(t, "member", RoleMember), jsonRequestHead(path, "", body)
+		c, head := node.dialJSON(t, "member", identity.RoleMember), jsonRequestHead(path, "", body)
 		c.expect(path, body, `"listed":true`)
 		_, _ = io.WriteString(c.conn, head)
 		await.Condition(t, "the refusal of a call with a queue behind it", func() bool {
@@ -275,7 +277,7 @@ func TestEachCheckOnAConnectionHasItsOwnTraceID(t *testing.T) {
 	node := newJSONNode(t)
 	node.storeDecisions(t)
 	node.startHTTP(t)
-	c, reader := node.dialJSON(t, "member", RoleMember), node.dialJSON(t, "member", RoleMember)
+	c, reader := node.dialJSON(t, "member", identity.RoleMember), node.dialJSON(t, "member", identity.RoleMember)
 	traceIDs := map[string]string{} // by decision id
 	for path, body := range listedPhoneRequests {
 		for _, digit := range []string{"a", "b", "c", "c", "", "d"} {

@@ -16,19 +16,15 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// TokenKey is a secret key that hashes identifiers, such as card numbers, into tokens. Each key has
-// a sequence number, called its epoch. An institution gets the keys when it joins the network.
-type TokenKey = serving.TokenKey
-
 // LoadTokenKeys reads a file with one key per line: the epoch, a space and 64 hex digits. It skips
 // empty lines and lines that start with "#".
-func LoadTokenKeys(path string) ([]TokenKey, error) {
+func LoadTokenKeys(path string) ([]serving.TokenKey, error) {
 	f, err := os.Open(path)
 	if err != nil {
 		return nil, fmt.Errorf("token_keys: %w", err)
 	}
 	defer f.Close()
-	var keys []TokenKey
+	var keys []serving.TokenKey
 	lines := bufio.NewScanner(f)
 	for lineNumber := 1; lines.Scan(); lineNumber++ {
 		text := strings.TrimSpace(lines.Text())
@@ -41,7 +37,7 @@ func LoadTokenKeys(path string) ([]TokenKey, error) {
 		if err != nil || hexErr != nil || len(raw) != 32 {
 			return nil, problem.Errorf("token_keys: %s:%d: expected an epoch number, a space and 64 hex digits", path, lineNumber)
 		}
-		keys = append(keys, TokenKey{Epoch: risk.Epoch(number), Secret: [32]byte(raw)})
+		keys = append(keys, serving.TokenKey{Epoch: risk.Epoch(number), Secret: [32]byte(raw)})
 	}
 	if err := lines.Err(); err != nil {
 		return nil, fmt.Errorf("token_keys: %w", err)
@@ -53,7 +49,7 @@ func LoadTokenKeys(path string) ([]TokenKey, error) {
 }
 
 // FormatTokenKeys returns the text that LoadTokenKeys reads.
-func FormatTokenKeys(keys []TokenKey) []byte {
+func FormatTokenKeys(keys []serving.TokenKey) []byte {
 	var b strings.Builder
 	for _, k := range keys {
 		fmt.Fprintf(&b, "%d %x\n", k.Epoch, k.Secret)
@@ -74,7 +70,7 @@ func (n *Node) tokenKeyCommitments() (epochs []uint32, commitments [][]byte) {
 // newKeys returns the key set that turns the identifiers in payment checks into tokens. A check also
 // looks up wider scopes of an identifier, such as the /24 range of an IP address. The key set covers
 // the scopes used by the network's listings and by the institution's own exceptions.
-func (n *Node) newKeys(secrets []TokenKey) *serving.Keys {
+func (n *Node) newKeys(secrets []serving.TokenKey) *serving.Keys {
 	return serving.NewKeys(secrets, func() []risk.Scope { return n.features.exceptions.ScopesInUse() })
 }
 

@@ -5,11 +5,13 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/risknet/risknet/node/serving"
 )
 
 func TestTokenKeyFileIsReadStrictly(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "token.keys")
-	want := []TokenKey{{Epoch: 1, Secret: [32]byte{1}}, {Epoch: 2, Secret: [32]byte{2}}}
+	want := []serving.TokenKey{{Epoch: 1, Secret: [32]byte{1}}, {Epoch: 2, Secret: [32]byte{2}}}
 	if err := os.WriteFile(path, FormatTokenKeys(want), 0o600); err != nil {
 		t.Fatal(err)
 	}

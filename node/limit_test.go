@@ -13,14 +13,16 @@ import (
 	"testing"
 	"time"
 
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/testkit/await"
+	"github.com/risknet/risknet/node/config"
 )
 
 // The API port and the HTTP port each get 5,000 idle connections. The node must use little memory for
 // them, and close those that never send anything. It must also limit the connections per certificate.
 func TestIdleConnectionsCostLittleMemory(t *testing.T) {
 	n := newStoppedNode(t)
-	n.cfg, n.health, n.closing = DefaultConfig(), newHealth(), make(chan struct{})
+	n.cfg, n.health, n.closing = config.Default(), newHealth(), make(chan struct{})
 	n.metrics = n.newMetrics()
 	n.creds.LimitConnections(n.cfg.Limits.ConnectionsEach)
 	clientCreds := n.credentials("n2")
@@ -70,7 +72,7 @@ func TestIdleConnectionsCostLittleMemory(t *testing.T) {
 }
 
 // openAuthenticatedConnections opens TLS connections that send hello and then nothing, until one is refused.
-func openAuthenticatedConnections(t *testing.T, creds *Credentials, address, hello string) (conns []net.Conn) {
+func openAuthenticatedConnections(t *testing.T, creds *identity.Credentials, address, hello string) (conns []net.Conn) {
 	t.Helper()
 	for range 1000 {
 		raw, err := net.Dial("tcp", address)

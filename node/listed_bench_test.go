@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/node/wire"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
@@ -91,7 +92,7 @@ func (node *testNode) listedBatches() (batches [][]byte) {
 // answerBatches measures how fast the node answers batches, without recording them.
 func (node *testNode) answerBatches(b *testing.B, batches [][]byte) {
 	node.features.answers.Recorder = nil
-	service, response, caller := node.newChecks(), &wire.RawResponse{}, Identity{Institution: "member", Role: RoleHub}
+	service, response, caller := node.newChecks(), &wire.RawResponse{}, identity.Identity{Institution: "member", Role: identity.RoleHub}
 	b.ReportAllocs()
 	b.ResetTimer()
 	for i := 0; i < b.N; i += benchBatch {

@@ -10,6 +10,7 @@ import (
 	"github.com/risknet/risknet/consensus"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/ledger"
+	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/node/statemachine"
 	"github.com/risknet/risknet/store"
 )
@@ -24,13 +25,13 @@ const replayBatchSize = 256
 // logReplay derives a new state from the raft log of a stopped node. The log does not record which
 // entries are committed, so the replay ends at the position in the anchor. Raft delivers the rest.
 type logReplay struct {
-	cfg      *Config
+	cfg      *config.Config
 	anchored ledger.Anchor
 }
 
 // newLogReplay returns errCannotReplay unless the log is intact, begins at the first entry and
 // reaches the anchor.
-func newLogReplay(cfg *Config) (*logReplay, error) {
+func newLogReplay(cfg *config.Config) (*logReplay, error) {
 	if isMarkedDiverged(cfg) {
 		return nil, problem.Errorf("%w: this node has diverged from the network", errCannotReplay)
 	}

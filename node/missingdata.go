@@ -9,9 +9,11 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/consensus"
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/format/envelope"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/ledger"
+	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/node/peerledger"
 	"github.com/risknet/risknet/node/statemachine"
 	"github.com/risknet/risknet/risk"
@@ -56,7 +58,7 @@ func (missing *MissingData) since() string {
 }
 
 // findMissingData compares this node's data with the ledgers of all other running nodes.
-func (info *RecoverInfo) findMissingData(ctx context.Context, cfg *Config, creds *Credentials, s *store.Store) error {
+func (info *RecoverInfo) findMissingData(ctx context.Context, cfg *config.Config, creds *identity.Credentials, s *store.Store) error {
 	ledgers, err := fetchPeerLedgers(ctx, cfg, creds, s)
 	if err != nil {
 		return err
@@ -84,7 +86,7 @@ func (info *RecoverInfo) findMissingData(ctx context.Context, cfg *Config, creds
 }
 
 // fetchPeerLedgers returns the ledgers of all peers that respond with a signed size and root hash.
-func fetchPeerLedgers(ctx context.Context, cfg *Config, creds *Credentials, s *store.Store) (signedLedgers []*peerledger.SignedLedger, err error) {
+func fetchPeerLedgers(ctx context.Context, cfg *config.Config, creds *identity.Credentials, s *store.Store) (signedLedgers []*peerledger.SignedLedger, err error) {
 	network, err := s.Network()
 	if err != nil || network == nil {
 		return nil, err
@@ -123,7 +125,7 @@ type unappliedCommands map[risk.Hash]bool
 
 // readUnappliedCommands returns the commands that are in the raft log but not yet applied. There
 // can be many after a crash. They are not lost, because recovery applies them first.
-func readUnappliedCommands(cfg *Config, s *store.Store) (unappliedCommands, error) {
+func readUnappliedCommands(cfg *config.Config, s *store.Store) (unappliedCommands, error) {
 	commands := unappliedCommands{}
 	err := consensus.VisitUnapplied(filepath.Join(cfg.Data, "raft"), statemachine.ToConsensusPosition(s.Position()), func(e consensus.Entry) error {
 		if e.Kind == consensus.Command {

@@ -12,6 +12,8 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/internal/access/identity"
+	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/internal/backups"
 	"github.com/risknet/risknet/node/internal/losses"
@@ -21,7 +23,7 @@ import (
 
 // prepareOwnData records whether the data directory is new. It must be called with the directory locked,
 // before an incarnation is written to it.
-func prepareOwnData(cfg *Config, now time.Time) error {
+func prepareOwnData(cfg *config.Config, now time.Time) error {
 	isPresent := func(path ...string) bool {
 		_, err := os.Stat(filepath.Join(path...))
 		return err == nil
@@ -109,7 +111,7 @@ func (o *ownInstitution) loadReporter() {
 // learnReporterInterval.
 func (o *ownInstitution) learnReporter(ctx context.Context, req *apiv1.SubmitRequest, receipt *apiv1.Receipt) {
 	caller, learned := callerOf(ctx), &o.learned
-	if !o.reporter.IsZero() || receipt.Result != risk.Accepted.String() || caller.Role != RoleMember || caller.Institution != o.creds.Identity.Institution {
+	if !o.reporter.IsZero() || receipt.Result != risk.Accepted.String() || caller.Role != identity.RoleMember || caller.Institution != o.creds.Identity.Institution {
 		return
 	}
 	learned.mu.Lock()

@@ -25,9 +25,11 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/consensus"
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/problem/rpcerror"
 	"github.com/risknet/risknet/internal/sys/timelimit"
+	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/exceptions"
 	"github.com/risknet/risknet/node/ledgerhttp"
@@ -42,14 +44,14 @@ const peerIdleTimeout = 2 * time.Minute
 
 // peers caches one gRPC connection per peer node.
 type peers struct {
-	creds     *Credentials
+	creds     *identity.Credentials
 	netDialer consensus.Dialer
 
 	mu    sync.Mutex
 	conns map[nodeAddress]*grpc.ClientConn
 }
 
-func newPeers(creds *Credentials, dialer consensus.Dialer) *peers {
+func newPeers(creds *identity.Credentials, dialer consensus.Dialer) *peers {
 	return &peers{creds: creds, netDialer: dialer, conns: map[nodeAddress]*grpc.ClientConn{}}
 }
 
@@ -63,7 +65,7 @@ func (p *peers) dial(address nodeAddress) (*grpc.ClientConn, error) {
 	if conn, ok := p.conns[address]; ok {
 		return conn, nil
 	}
-	expected := Identity{Network: p.creds.Identity.Network, Institution: address.institution, Role: RoleNode, Name: address.name}
+	expected := identity.Identity{Network: p.creds.Identity.Network, Institution: address.institution, Role: identity.RoleNode, Name: address.name}
 	conn, err := grpc.NewClient("passthrough:///"+address.api,
 		grpc.WithContextDialer(p.netDialer),
 		grpc.WithTransportCredentials(&nodeCredentials{TransportCredentials: credentials.NewTLS(&tls.Config{}), own: p.creds, expected: expected}),
@@ -96,8 +98,8 @@ func (p *peers) closeAll() {
 // nodeCredentials is a TransportCredentials that uses the latest certificate for each handshake.
 type nodeCredentials struct {
 	credentials.TransportCredentials // for everything except handshakes
-	own                              *Credentials
-	expected                         Identity
+	own                              *identity.Credentials
+	expected                         identity.Identity
 }
 
 func (c *nodeCredentials) ClientHandshake(ctx context.Context, authority string, raw net.Conn) (net.Conn, credentials.AuthInfo, error) {
@@ -240,8 +242,8 @@ func knownPeerOf(record *risk.NodeRecord) knownPeer {
 }
 
 // identity returns the identity in the node's certificate.
-func (p *knownPeer) identity(network string) Identity {
-	return Identity{Network: network, Institution: p.Institution, Role: RoleNode, Name: p.Name}
+func (p *knownPeer) identity(network string) identity.Identity {
+	return identity.Identity{Network: network, Institution: p.Institution, Role: identity.RoleNode, Name: p.Name}
 }
 
 // knownPeers finds the other nodes of the network. The store holds a record for each node. The list
@@ -258,7 +260,7 @@ const peersFile = "peers.json"
 
 // newKnownPeers uses one file in cfg.Anchor and one in cfg.Data. cfg.Anchor is a directory that is
 // never restored from a backup, so its file counts as the newer one.
-func newKnownPeers(cfg *Config, self risk.ID, founding []*risk.Signed) *knownPeers {
+func newKnownPeers(cfg *config.Config, self risk.ID, founding []*risk.Signed) *knownPeers {
 	return &knownPeers{self: self, dirs: []string{cfg.Anchor, cfg.Data}, founding: founding}
 }
 

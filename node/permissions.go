@@ -313,7 +313,7 @@ var permissions = []Permission{
 }
 
 // Roles lists the roles in the order of the table's columns.
-var Roles = []string{RoleHub, RoleMember, RoleAuditor, RoleOperator, RoleNode}
+var Roles = []string{identity.RoleHub, identity.RoleMember, identity.RoleAuditor, identity.RoleOperator, identity.RoleNode}
 
 // Extent returns the [AccessScope] that this row grants to a role. An unknown role has no access.
 func (p *Permission) Extent(role string) AccessScope {
@@ -355,7 +355,7 @@ var byDoor = func() map[string]*Permission {
 }()
 
 // mayUse returns an error unless the caller may use the door. All such decisions are made here.
-func (a *access) mayUse(caller Identity, door string) error {
+func (a *access) mayUse(caller identity.Identity, door string) error {
 	row := byDoor[door]
 	if row == nil {
 		return problem.Errorf("role %q of %s may not use %s: nobody may use it", caller.Role, caller.Institution, door)
@@ -387,13 +387,13 @@ func (a *access) mayUse(caller Identity, door string) error {
 }
 
 // isOwnInstitution reports whether a caller belongs to the institution that runs this node.
-func (a *access) isOwnInstitution(caller Identity) bool {
+func (a *access) isOwnInstitution(caller identity.Identity) bool {
 	return caller.Institution == a.creds.Identity.Institution
 }
 
 // isServed reports whether the caller's institution runs this node, or is listed in the node's
 // setting "serves".
-func (a *access) isServed(caller Identity) bool {
+func (a *access) isServed(caller identity.Identity) bool {
 	return a.isOwnInstitution(caller) || a.guests[caller.Institution] != nil
 }
 
@@ -433,7 +433,7 @@ func (a *access) authorizeStream(srv any, stream grpc.ServerStream, info *grpc.S
 
 func (a *access) authorize(ctx context.Context, method string) error {
 	caller := callerOf(ctx)
-	if caller.Role == RoleNode && a.gate.IsCut() {
+	if caller.Role == identity.RoleNode && a.gate.IsCut() {
 		return status.Error(codes.Unavailable, "this node has been deliberately cut off from the network")
 	}
 	if err := a.mayUse(caller, method); err != nil {

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/risknet/risknet/docs"
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -46,7 +47,7 @@ func TestEachMethodHasAPermission(t *testing.T) {
 func TestMethodWithoutAPermissionIsRefused(t *testing.T) {
 	a := newStoppedNode(t).access
 	for _, role := range append([]string{"", "inviter", "root"}, Roles...) {
-		caller := Identity{Network: "net", Institution: a.creds.Identity.Institution, Role: role, Name: "n1"}
+		caller := identity.Identity{Network: "net", Institution: a.creds.Identity.Institution, Role: role, Name: "n1"}
 		if err := a.mayUse(caller, "/risknet.v1.Future/Method"); err == nil || !strings.Contains(err.Error(), "nobody may") {
 			t.Errorf("role %q: %v", role, err)
 		}

@@ -23,7 +23,7 @@ import (
 // raftPeer is the node at the other end of a raft connection, according to its certificate.
 type raftPeer struct {
 	replication *replication
-	identity    Identity
+	identity    identity.Identity
 	isDuplicate bool // a different process runs as that node at its recorded address
 }
 
@@ -38,7 +38,7 @@ func (r *replication) peerOf(ctx context.Context, conn net.Conn) (consensus.Peer
 				return nil, err
 			}
 			state := secure.ConnectionState()
-			nodeIdentity, err := IdentityOf(state.PeerCertificates[0])
+			nodeIdentity, err := identity.FromCertificate(state.PeerCertificates[0])
 			if err != nil {
 				return nil, err
 			}
@@ -172,7 +172,7 @@ type knownVoter struct {
 	record *risk.NodeRecord
 }
 
-func (v *knownVoter) hasIdentity(nodeIdentity Identity) bool {
+func (v *knownVoter) hasIdentity(nodeIdentity identity.Identity) bool {
 	return nodeIdentity.Name == v.record.Name && nodeIdentity.Institution == v.record.Institution
 }
 

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/internal/access/identity"
+	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -41,7 +43,7 @@ func TestWrongRecordedAddressIsReported(t *testing.T) {
 		"the node listens at all addresses, and is reached at the recorded address": {"0.0.0.0:1", reachable, time.Hour, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			n.cfg.Listen = ListenConfig{Raft: tc.listen, API: "a:1", HTTP: "a:2"}
+			n.cfg.Listen = config.Listen{Raft: tc.listen, API: "a:1", HTTP: "a:2"}
 			record := &risk.NodeRecord{Name: "n1", Institution: "member", Raft: tc.recorded, API: "a:1", HTTP: "a:2"}
 			err := n.recovery.compareAddresses(t.Context(), record, tc.uptime, n.ready)
 			if (err != nil) != tc.wantError || err != nil && !strings.Contains(err.Error(), "listen.raft is "+tc.listen+", but other nodes expect this node at "+tc.recorded) {
@@ -52,7 +54,7 @@ func TestWrongRecordedAddressIsReported(t *testing.T) {
 }
 
 // listenWithCertificate starts a TLS listener with a node's certificate, and returns its address.
-func listenWithCertificate(t *testing.T, creds *Credentials) string {
+func listenWithCertificate(t *testing.T, creds *identity.Credentials) string {
 	t.Helper()
 	l, err := tls.Listen("tcp", "127.0.0.1:0", creds.ServerTLS(apiListener))
 	if err != nil {

@@ -4,6 +4,7 @@ import (
 	"log/slog"
 
 	"github.com/risknet/risknet/internal/problem/alarmkind"
+	"github.com/risknet/risknet/node/config"
 )
 
 // errRecordsCapped has no byte counts, because other members can read it.
@@ -45,6 +46,6 @@ func (d *disk) logRecordSpace(log *slog.Logger, wasRaised bool) (isRaised bool) 
 }
 
 // recordsChecks reports whether the settings want checks on the disk, for look-ups or for the journal.
-func recordsChecks(cfg *Config) bool {
+func recordsChecks(cfg *config.Config) bool {
 	return cfg.Decisions.Keep != 0 && cfg.Decisions.Bytes != 0 || cfg.Journal.Keep != 0 && cfg.Journal.Bytes != 0
 }

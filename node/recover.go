@@ -19,8 +19,10 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/consensus"
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/node/internal/losses"
 	"github.com/risknet/risknet/node/peerledger"
 	"github.com/risknet/risknet/node/statemachine"
@@ -58,7 +60,7 @@ type PeerSurvey struct {
 }
 
 // Inspect is a dry run of Recover.
-func Inspect(ctx context.Context, cfg Config) (RecoverInfo, error) {
+func Inspect(ctx context.Context, cfg config.Config) (RecoverInfo, error) {
 	lock, err := lockData(cfg.Data)
 	if err != nil {
 		return RecoverInfo{}, err
@@ -81,7 +83,7 @@ func Inspect(ctx context.Context, cfg Config) (RecoverInfo, error) {
 }
 
 // inspect reads the local raft log and queries the peers.
-func (info *RecoverInfo) inspect(ctx context.Context, cfg *Config, s *store.Store) (err error) {
+func (info *RecoverInfo) inspect(ctx context.Context, cfg *config.Config, s *store.Store) (err error) {
 	info.Prospect, err = consensus.PreviewRecovery(filepath.Join(cfg.Data, "raft"), statemachine.ToConsensusPosition(s.Position()))
 	info.IsLogDamaged = errors.Is(err, consensus.ErrDamaged)
 	if err != nil && !info.IsLogDamaged {
@@ -101,7 +103,7 @@ func (info *RecoverInfo) inspect(ctx context.Context, cfg *Config, s *store.Stor
 	return info.findMissingData(ctx, cfg, creds, s)
 }
 
-func recordedAddresses(cfg *Config, s *store.Store) (at Addresses, err error) {
+func recordedAddresses(cfg *config.Config, s *store.Store) (at Addresses, err error) {
 	nodes, err := s.Nodes()
 	for _, record := range nodes {
 		if record.Node.String() == cfg.ID {
@@ -113,7 +115,7 @@ func recordedAddresses(cfg *Config, s *store.Store) (at Addresses, err error) {
 
 // askAllNodes asks all known nodes whether they are in contact with a majority. It takes their
 // addresses from the store, the founding file and the saved peer lists.
-func askAllNodes(ctx context.Context, cfg *Config, creds *Credentials, s *store.Store) (asked PeerSurvey, err error) {
+func askAllNodes(ctx context.Context, cfg *config.Config, creds *identity.Credentials, s *store.Store) (asked PeerSurvey, err error) {
 	self, err := incarnationFromConfig(cfg)
 	if err != nil {
 		return asked, err
@@ -154,7 +156,7 @@ func askAllNodes(ctx context.Context, cfg *Config, creds *Credentials, s *store.
 //
 // To avoid creating two networks, Recover fails if a peer is still in contact with a majority. It
 // also fails if a peer proves that it has more data; see [RecoverWith].
-func Recover(ctx context.Context, cfg Config, log *slog.Logger) (RecoverInfo, error) {
+func Recover(ctx context.Context, cfg config.Config, log *slog.Logger) (RecoverInfo, error) {
 	return RecoverWith(ctx, cfg, RecoverOptions{}, log)
 }
 
@@ -165,7 +167,7 @@ type RecoverOptions struct {
 }
 
 // RecoverWith is like Recover, but o specifies what to do if a peer has more data.
-func RecoverWith(ctx context.Context, cfg Config, o RecoverOptions, log *slog.Logger) (RecoverInfo, error) {
+func RecoverWith(ctx context.Context, cfg config.Config, o RecoverOptions, log *slog.Logger) (RecoverInfo, error) {
 	lock, err := lockData(cfg.Data)
 	if err != nil {
 		return RecoverInfo{}, err
@@ -209,7 +211,7 @@ func RecoverWith(ctx context.Context, cfg Config, o RecoverOptions, log *slog.Lo
 }
 
 // repairState verifies the state, and rebuilds it from the log if it is damaged.
-func repairState(ctx context.Context, cfg *Config) error {
+func repairState(ctx context.Context, cfg *config.Config) error {
 	stateErr := verifyState(ctx, cfg)
 	if !errors.Is(stateErr, store.ErrDamaged) {
 		return stateErr
@@ -220,7 +222,7 @@ func repairState(ctx context.Context, cfg *Config) error {
 
 // lostEntriesError returns an error if the log is lost, and the state is older than the anchor. That
 // can happen after a power failure, because the state is synced less often than the log.
-func (info *RecoverInfo) lostEntriesError(cfg *Config, s *store.Store) error {
+func (info *RecoverInfo) lostEntriesError(cfg *config.Config, s *store.Store) error {
 	size, anchoredSize := s.Head().Size, readAnchoredPosition(cfg).Size
 	if info.Log.Index > 0 || size >= anchoredSize {
 		return nil
@@ -240,7 +242,7 @@ func (a *PeerSurvey) checkRecoveryAllowed() error {
 	return nil
 }
 
-func (info *RecoverInfo) recoverAsOnlyVoter(cfg *Config, self incarnation, s *store.Store, log *slog.Logger) error {
+func (info *RecoverInfo) recoverAsOnlyVoter(cfg *config.Config, self incarnation, s *store.Store, log *slog.Logger) error {
 	if err := losses.MarkRecovered(cfg.Data); err != nil {
 		return err
 	}
@@ -267,7 +269,7 @@ func (info *RecoverInfo) recoverAsOnlyVoter(cfg *Config, self incarnation, s *st
 }
 
 // withState opens the store of a stopped node and passes it to the callback.
-func withState(cfg *Config, use func(*store.Store, *RecoverInfo) error) (info RecoverInfo, err error) {
+func withState(cfg *config.Config, use func(*store.Store, *RecoverInfo) error) (info RecoverInfo, err error) {
 	hasData, err := dirHasData(cfg.Data)
 	if err != nil || !hasData {
 		return info, errors.Join(err, problem.Errorf("data: no node state was found in %s; restore a backup first", cfg.Data))
@@ -279,7 +281,7 @@ func withState(cfg *Config, use func(*store.Store, *RecoverInfo) error) (info Re
 }
 
 // withStateIn is like withState for the store in dir, which it creates if necessary.
-func withStateIn(cfg *Config, dir string, use func(*store.Store, *RecoverInfo) error) (info RecoverInfo, err error) {
+func withStateIn(cfg *config.Config, dir string, use func(*store.Store, *RecoverInfo) error) (info RecoverInfo, err error) {
 	network, err := risk.ParseHash(cfg.Network)
 	if err != nil {
 		return info, err
@@ -300,7 +302,7 @@ func withStateIn(cfg *Config, dir string, use func(*store.Store, *RecoverInfo) e
 // fetchState replaces the store of this stopped node with a copy from the named peer. The peer must
 // prove that its ledger extends the local ledger. The old store is kept until the copy is complete,
 // verified and on disk.
-func fetchState(ctx context.Context, cfg *Config, name string) error {
+func fetchState(ctx context.Context, cfg *config.Config, name string) error {
 	creds, err := LoadCredentials(cfg.TLS.CA, cfg.TLS.Certificate, cfg.TLS.Key)
 	if err != nil {
 		return err
@@ -340,7 +342,7 @@ func fetchState(ctx context.Context, cfg *Config, name string) error {
 // findSource returns the named peer's ledger, or an error if the peer cannot prove that its ledger
 // extends the local ledger. It returns nil if the peer has nothing new, for example because an
 // earlier call already fetched its data.
-func findSource(ctx context.Context, cfg *Config, creds *Credentials, s *store.Store, name string) (*peerledger.SignedLedger, error) {
+func findSource(ctx context.Context, cfg *config.Config, creds *identity.Credentials, s *store.Store, name string) (*peerledger.SignedLedger, error) {
 	network, err := s.Network()
 	if err != nil || network == nil {
 		return nil, errors.Join(errNoState, err)
@@ -401,7 +403,7 @@ var manualRecoveryAdvice = i18n.Textf("ask that node's institution for a backup 
 
 // copyState downloads a peer's backup to file, and unpacks it into the directory newState. It
 // returns an error if the result does not match the signed size and root hash in peerLedger.
-func copyState(ctx context.Context, peerLedger *peerledger.SignedLedger, cfg *Config, creds *Credentials, file, newState string) error {
+func copyState(ctx context.Context, peerLedger *peerledger.SignedLedger, cfg *config.Config, creds *identity.Credentials, file, newState string) error {
 	archive, err := os.OpenFile(file, os.O_CREATE|os.O_RDWR|os.O_TRUNC, 0o600)
 	if err != nil {
 		return err
@@ -460,7 +462,7 @@ func requireReserve(dir string, reserve, size uint64) error {
 	return nil
 }
 
-func downloadState(ctx context.Context, record *risk.NodeRecord, creds *Credentials, w io.Writer) error {
+func downloadState(ctx context.Context, record *risk.NodeRecord, creds *identity.Credentials, w io.Writer) error {
 	peers := newPeers(creds, Environment{}.withDefaults().Dial)
 	defer peers.closeAll()
 	conn, err := peers.dial(addressOf(record))

@@ -7,6 +7,7 @@ import (
 	"net"
 
 	"github.com/risknet/risknet/internal/access/identity"
+	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/node/serving"
 )
 
@@ -42,18 +43,18 @@ func (n *Node) newRedis() *serving.Redis {
 		}})
 }
 
-func (n *Node) redisCaller(conn net.Conn) Identity {
+func (n *Node) redisCaller(conn net.Conn) identity.Identity {
 	if n.cfg.Redis.Plain {
 		return n.creds.Identity
 	}
 	if conn, ok := conn.(*tls.Conn); ok {
 		return n.creds.Caller(conn.ConnectionState())
 	}
-	return Identity{}
+	return identity.Identity{}
 }
 
 // listedTokenCacheSize returns the value for check.Config.Members. Only the Redis port queries membership.
-func listedTokenCacheSize(cfg *Config) int {
+func listedTokenCacheSize(cfg *config.Config) int {
 	if cfg.Listen.Redis == "" {
 		return 0
 	}

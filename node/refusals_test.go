@@ -16,6 +16,7 @@ import (
 
 	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/testkit/await"
+	"github.com/risknet/risknet/node/config"
 )
 
 func countRefusals(t *testing.T, env Environment, listener string, cause identity.RefusalCause) float64 {
@@ -50,7 +51,7 @@ func TestRefusalsAreAllCountedButLoggedOnceAMinute(t *testing.T) {
 
 func TestServersReportRefusals(t *testing.T) {
 	n := newStoppedNode(t)
-	n.cfg, n.health, n.closing = DefaultConfig(), newHealth(), make(chan struct{})
+	n.cfg, n.health, n.closing = config.Default(), newHealth(), make(chan struct{})
 	n.env = n.env.withDefaults()
 	n.metrics = n.newMetrics()
 	for name, server := range map[string]struct {

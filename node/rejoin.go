@@ -18,6 +18,7 @@ import (
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/durable"
 	"github.com/risknet/risknet/ledger"
+	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/peerledger"
 	"github.com/risknet/risknet/risk"
@@ -58,7 +59,7 @@ type RejoinInfo struct {
 
 // CompareWithNetwork is a dry run of Rejoin. If the node has not started since the last Rejoin, it
 // returns the result of that Rejoin.
-func CompareWithNetwork(ctx context.Context, cfg Config) (RejoinInfo, error) {
+func CompareWithNetwork(ctx context.Context, cfg config.Config) (RejoinInfo, error) {
 	lock, err := lockData(cfg.Data)
 	if err != nil {
 		return RejoinInfo{}, err
@@ -81,7 +82,7 @@ func CompareWithNetwork(ctx context.Context, cfg Config) (RejoinInfo, error) {
 // Rejoin moves the replicated data of a stopped node aside, so that the node joins the network
 // without data at its next start. The institution's local data, such as its overrides, stays in
 // place. If Rejoin is interrupted, the next call completes it.
-func Rejoin(ctx context.Context, cfg Config) (RejoinInfo, error) {
+func Rejoin(ctx context.Context, cfg config.Config) (RejoinInfo, error) {
 	lock, err := lockData(cfg.Data)
 	if err != nil {
 		return RejoinInfo{}, err
@@ -117,7 +118,7 @@ func Rejoin(ctx context.Context, cfg Config) (RejoinInfo, error) {
 
 // lastRejoinResult returns the result of the last Rejoin if the node has not started since.
 // Otherwise it returns nil.
-func lastRejoinResult(cfg *Config, lastRecord *rejoinRecord) (*RejoinInfo, error) {
+func lastRejoinResult(cfg *config.Config, lastRecord *rejoinRecord) (*RejoinInfo, error) {
 	hasData, err := dirHasData(cfg.Data)
 	if err != nil || hasData || lastRecord == nil {
 		return nil, err
@@ -132,7 +133,7 @@ func lastRejoinResult(cfg *Config, lastRecord *rejoinRecord) (*RejoinInfo, error
 
 // commitRejoin saves the commands that must be submitted again, and then commits to the rejoin by
 // writing a rejoinRecord.
-func commitRejoin(cfg *Config, info *RejoinInfo) (*rejoinRecord, error) {
+func commitRejoin(cfg *config.Config, info *RejoinInfo) (*rejoinRecord, error) {
 	self, err := nextIncarnation(cfg)
 	if err != nil {
 		return nil, err
@@ -156,7 +157,7 @@ func commitRejoin(cfg *Config, info *RejoinInfo) (*rejoinRecord, error) {
 }
 
 // compareWhileStopped finds the commands of a stopped node that are missing from the network.
-func compareWhileStopped(ctx context.Context, cfg *Config) (info RejoinInfo, err error) {
+func compareWhileStopped(ctx context.Context, cfg *config.Config) (info RejoinInfo, err error) {
 	reporter, err := risk.ParseID(cfg.Reporter)
 	if err != nil {
 		return info, problem.Errorf("reporter: is missing in node.yaml, so your institution's commands cannot be identified; set reporter to your reporter id (see `risknet institution list`): %w", err)
@@ -337,7 +338,7 @@ const (
 
 // readRejoin reads the last record, or returns nil if there is none. A damaged record counts as none,
 // because the incarnation files reveal an interrupted rejoin too.
-func readRejoin(cfg *Config) (*rejoinRecord, error) {
+func readRejoin(cfg *config.Config) (*rejoinRecord, error) {
 	path := filepath.Join(cfg.Data, rejoinFile)
 	text, err := os.ReadFile(path)
 	if errors.Is(err, os.ErrNotExist) {
@@ -353,7 +354,7 @@ func readRejoin(cfg *Config) (*rejoinRecord, error) {
 	return &record, nil
 }
 
-func (record *rejoinRecord) write(cfg *Config) error {
+func (record *rejoinRecord) write(cfg *config.Config) error {
 	text, err := json.Marshal(record)
 	if err != nil {
 		return err
@@ -362,17 +363,17 @@ func (record *rejoinRecord) write(cfg *Config) error {
 }
 
 // savedDir returns the directory to which the old data is moved.
-func (record *rejoinRecord) savedDir(cfg *Config) string {
+func (record *rejoinRecord) savedDir(cfg *config.Config) string {
 	return filepath.Join(cfg.Data, fmt.Sprintf("%s%013d", keptPrefix, record.Number))
 }
 
 // missingCommandsPath returns the path of the file that lists the commands to submit again.
-func (record *rejoinRecord) missingCommandsPath(cfg *Config) string {
+func (record *rejoinRecord) missingCommandsPath(cfg *config.Config) string {
 	return filepath.Join(cfg.Data, fmt.Sprintf("unreported-%013d.ndjson", record.Number))
 }
 
 // isPending reports whether steps remain. The record may be nil.
-func (record *rejoinRecord) isPending(cfg *Config) bool {
+func (record *rejoinRecord) isPending(cfg *config.Config) bool {
 	if record == nil || record.Done {
 		return false
 	}
@@ -381,7 +382,7 @@ func (record *rejoinRecord) isPending(cfg *Config) bool {
 }
 
 // finish runs all steps.
-func (record *rejoinRecord) finish(cfg *Config) error {
+func (record *rejoinRecord) finish(cfg *config.Config) error {
 	for _, step := range record.steps(cfg) {
 		if err := step(); err != nil {
 			return err
@@ -392,7 +393,7 @@ func (record *rejoinRecord) finish(cfg *Config) error {
 
 // steps returns the steps of a rejoin. They are idempotent, because finish repeats them after a
 // crash.
-func (record *rejoinRecord) steps(cfg *Config) []func() error {
+func (record *rejoinRecord) steps(cfg *config.Config) []func() error {
 	r := &recovery{base: &base{cfg: *cfg}}
 	move := func(from, to string) func() error {
 		return func() error {
@@ -432,7 +433,7 @@ func (record *rejoinRecord) steps(cfg *Config) []func() error {
 }
 
 // info reads the result of Rejoin from disk.
-func (record *rejoinRecord) info(cfg *Config) (info RejoinInfo, err error) {
+func (record *rejoinRecord) info(cfg *config.Config) (info RejoinInfo, err error) {
 	self, err := incarnationFromConfig(cfg)
 	if err != nil {
 		return info, err
@@ -454,7 +455,7 @@ func (record *rejoinRecord) info(cfg *Config) (info RejoinInfo, err error) {
 }
 
 // finishRejoin completes an interrupted Rejoin. It is called at startup.
-func finishRejoin(cfg *Config, log *slog.Logger) error {
+func finishRejoin(cfg *config.Config, log *slog.Logger) error {
 	record, err := readRejoin(cfg)
 	if err != nil || !record.isPending(cfg) {
 		return err

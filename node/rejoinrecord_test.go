@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/risknet/risknet/node/config"
 )
 
 // Each time a node's data is reset, the node begins a new, numbered incarnation. The number is
@@ -14,7 +16,7 @@ import (
 
 // newCommittedRejoin sets up a node whose Rejoin was interrupted right after writing its record.
 // The network lacks three of the node's commands, one of them from the node's own institution.
-func newCommittedRejoin(t *testing.T) (*Config, *rejoinRecord) {
+func newCommittedRejoin(t *testing.T) (*config.Config, *rejoinRecord) {
 	t.Helper()
 	cfg := createNodeDirs(t, 1)
 	// These files hold alarms about the old data. "doubt" says that the data is untrusted, and
@@ -33,7 +35,7 @@ func newCommittedRejoin(t *testing.T) (*Config, *rejoinRecord) {
 
 // verifyRejoined returns an error unless the old data was moved aside and the node is ready to
 // start empty.
-func verifyRejoined(cfg *Config, info RejoinInfo) error {
+func verifyRejoined(cfg *config.Config, info RejoinInfo) error {
 	for _, name := range incarnationDirs {
 		if text, err := os.ReadFile(filepath.Join(info.SavedDir, name, "file")); err != nil || string(text) != name {
 			return fmt.Errorf("reading the saved data: got %q, %w", text, err)
@@ -67,7 +69,7 @@ func verifyRejoined(cfg *Config, info RejoinInfo) error {
 // complete it.
 func TestInterruptedRejoinIsFinished(t *testing.T) {
 	_, example := newCommittedRejoin(t)
-	numSteps := len(example.steps(&Config{}))
+	numSteps := len(example.steps(&config.Config{}))
 	for stepsDone := range numSteps + 1 {
 		for _, startNode := range []bool{false, true} {
 			t.Run(fmt.Sprintf("%d of %d steps, start %v", stepsDone, numSteps, startNode), func(t *testing.T) {

@@ -8,6 +8,7 @@ import (
 	"github.com/risknet/risknet/consensus"
 	"github.com/risknet/risknet/internal/problem/alarmkind"
 	"github.com/risknet/risknet/node/alarms"
+	"github.com/risknet/risknet/node/serving"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
 )
@@ -31,7 +32,7 @@ type replication struct {
 	store                *store.Store
 	checker              *check.Checker
 	checkpoints          *checkpoints // holds this node's signing key
-	secrets              []TokenKey
+	secrets              []serving.TokenKey
 	institutionLeftError func() error // fails if this node's institution has left the network
 
 	raft      *consensus.Replica
@@ -50,7 +51,7 @@ type replication struct {
 }
 
 // newReplication requires an open store. Call startRaft to start replicating.
-func newReplication(b *base, rec *recovery, d *disk, s *store.Store, checker *check.Checker, checkpoints *checkpoints, secrets []TokenKey, membershipError func() error) *replication {
+func newReplication(b *base, rec *recovery, d *disk, s *store.Store, checker *check.Checker, checkpoints *checkpoints, secrets []serving.TokenKey, membershipError func() error) *replication {
 	r := &replication{base: b, recovery: rec, disk: d, store: s, checker: checker, checkpoints: checkpoints, secrets: secrets, institutionLeftError: membershipError,
 		raftReady: make(chan struct{}), nodesChanged: make(chan struct{}, 1), dropped: make(chan struct{}, 1)}
 	r.clocks = &clocks{base: b, voters: r.knownVoters}

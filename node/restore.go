@@ -13,6 +13,7 @@ import (
 	"github.com/risknet/risknet/internal/format/backup"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/durable"
+	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/node/internal/losses"
 	"github.com/risknet/risknet/node/system"
 	"github.com/risknet/risknet/store"
@@ -23,11 +24,11 @@ const restoreDir = "restoring"
 
 // removeIncomplete removes incomplete files left by an earlier process. The caller must hold the data
 // directory's lock.
-func removeIncomplete(cfg *Config) error {
+func removeIncomplete(cfg *config.Config) error {
 	return errors.Join(store.Sweep(filepath.Join(cfg.Data, "state")), removeUnpacked(cfg))
 }
 
-func removeUnpacked(cfg *Config) error {
+func removeUnpacked(cfg *config.Config) error {
 	return errors.Join(
 		os.RemoveAll(filepath.Join(cfg.Data, restoreDir)),
 		os.RemoveAll(filepath.Join(cfg.Data, losses.UnpackingDir)))
@@ -38,7 +39,7 @@ func removeUnpacked(cfg *Config) error {
 // has caught up and the network has made it a voter again.
 //
 // If the backup has own data of the node's institution, the node merges them when it starts.
-func Restore(ctx context.Context, cfg Config, backup *os.File) (BackupInfo, error) {
+func Restore(ctx context.Context, cfg config.Config, backup *os.File) (store.ArchiveInfo, error) {
 	result, err := restoreFile(ctx, &cfg, backup, RestoreOptions{})
 	return result.State, err
 }
@@ -58,8 +59,8 @@ var answerKinds = []string{"answers", "outcomes"}
 
 // RestoreResult says what [RestoreFrom] has restored.
 type RestoreResult struct {
-	Path  string     // of the backup; in a folder, of its manifest
-	State BackupInfo // zero with OwnOnly
+	Path  string            // of the backup; in a folder, of its manifest
+	State store.ArchiveInfo // zero with OwnOnly
 	// Kinds names the kinds of own data that the node merges when it starts. It lacks all kinds if the
 	// backup is of another institution. It lacks those that nodes do not copy if it is of another node.
 	Kinds []string
@@ -69,7 +70,7 @@ type RestoreResult struct {
 
 // RestoreFrom is like [Restore], but path may also be a folder of backups. It then takes the newest backup
 // that the node made before it lost its data.
-func RestoreFrom(ctx context.Context, cfg Config, path string, o RestoreOptions) (RestoreResult, error) {
+func RestoreFrom(ctx context.Context, cfg config.Config, path string, o RestoreOptions) (RestoreResult, error) {
 	if o.AnswersOnly {
 		o.OwnOnly = true
 		var err error
@@ -85,7 +86,7 @@ func RestoreFrom(ctx context.Context, cfg Config, path string, o RestoreOptions)
 	return restoreFile(ctx, &cfg, file, o)
 }
 
-func restoreFile(ctx context.Context, cfg *Config, file *os.File, o RestoreOptions) (result RestoreResult, err error) {
+func restoreFile(ctx context.Context, cfg *config.Config, file *os.File, o RestoreOptions) (result RestoreResult, err error) {
 	b, err := backup.Open(file)
 	if err != nil {
 		return result, err
@@ -134,7 +135,7 @@ func restoreFile(ctx context.Context, cfg *Config, file *os.File, o RestoreOptio
 }
 
 // kindsToRestore returns the kinds of own data that the node may take from a backup, or nil.
-func kindsToRestore(cfg *Config, b *backup.Backup, o RestoreOptions) ([]backup.Kind, error) {
+func kindsToRestore(cfg *config.Config, b *backup.Backup, o RestoreOptions) ([]backup.Kind, error) {
 	m := b.Manifest
 	if m == nil && o.OwnOnly {
 		return nil, problem.Errorf("BACKUP: %s contains no own data: it is damaged, or was made with --shared-only or by v0.3.0 or earlier; use another backup", b.Path)
@@ -172,7 +173,7 @@ func selectKinds(kinds []backup.Kind, o RestoreOptions) (selected []backup.Kind,
 	return selected, leftOutBytes
 }
 
-func unpackState(ctx context.Context, cfg *Config, b *backup.Backup) (info BackupInfo, err error) {
+func unpackState(ctx context.Context, cfg *config.Config, b *backup.Backup) (info store.ArchiveInfo, err error) {
 	self, err := incarnationFromConfig(cfg)
 	if err != nil {
 		return info, err
@@ -201,7 +202,7 @@ func unpackState(ctx context.Context, cfg *Config, b *backup.Backup) (info Backu
 	return info, explainArchiveError(b.Path, err)
 }
 
-func installState(cfg *Config) error {
+func installState(cfg *config.Config) error {
 	self, err := nextIncarnation(cfg)
 	if err != nil {
 		return err
@@ -216,7 +217,7 @@ func installState(cfg *Config) error {
 	return durable.SyncDir(cfg.Data)
 }
 
-func unpackOwnData(ctx context.Context, cfg *Config, b *backup.Backup, kinds []backup.Kind) error {
+func unpackOwnData(ctx context.Context, cfg *config.Config, b *backup.Backup, kinds []backup.Kind) error {
 	var needed uint64
 	for _, kind := range kinds {
 		needed += uint64(kind.Bytes() + mergedBytes(cfg, &kind))
@@ -233,7 +234,7 @@ func unpackOwnData(ctx context.Context, cfg *Config, b *backup.Backup, kinds []b
 
 // mergedBytes returns how much the node writes when it merges an unpacked kind. Most kinds are written a second
 // time. The files of answers are only moved, and the node's newer answers are appended to them.
-func mergedBytes(cfg *Config, kind *backup.Kind) (bytes int64) {
+func mergedBytes(cfg *config.Config, kind *backup.Kind) (bytes int64) {
 	if kind.Name != "answers" {
 		return kind.Bytes()
 	}

@@ -14,9 +14,9 @@ func (a *access) loadRevoked() error {
 	if err != nil {
 		return err
 	}
-	set := make(map[Fingerprint]bool, len(list))
+	set := make(map[identity.Fingerprint]bool, len(list))
 	for _, r := range list {
-		set[Fingerprint(r.Fingerprint)] = true
+		set[identity.Fingerprint(r.Fingerprint)] = true
 	}
 	if closed := a.creds.Revoke(set); closed > 0 {
 		a.log.Warn("closed connections that used revoked certificates", "connections", closed)
@@ -28,14 +28,14 @@ func (a *access) loadRevoked() error {
 // alarmIfRevoked raises an alarm if this node's certificate was revoked, because other nodes then
 // refuse its connections.
 func (a *access) alarmIfRevoked(list []*risk.Revocation) {
-	own := FingerprintOf(a.creds.Leaf())
+	own := identity.FingerprintOf(a.creds.Leaf())
 	for _, r := range list {
-		if Fingerprint(r.Fingerprint) == own {
+		if identity.Fingerprint(r.Fingerprint) == own {
 			a.log.Error("alarm", "error", alarmkind.CertificateRevoked.Errorf("this node's certificate was revoked, so other nodes refuse its connections; install a new certificate with a new key"), "reason", r.Reason)
 		}
 	}
 }
 
 func (a *access) isOwnCertificateRevoked() bool {
-	return identity.IsRevoked(a.creds, &identity.CallerCertificate{Fingerprint: FingerprintOf(a.creds.Leaf())})
+	return identity.IsRevoked(a.creds, &identity.CallerCertificate{Fingerprint: identity.FingerprintOf(a.creds.Leaf())})
 }

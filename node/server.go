@@ -81,7 +81,7 @@ func (n *Node) newServer(checks *serving.Service) *grpc.Server {
 // callerCredentials is a TransportCredentials that parses the caller's identity once per connection.
 type callerCredentials struct {
 	credentials.TransportCredentials
-	creds *Credentials
+	creds *identity.Credentials
 }
 
 func (c *callerCredentials) ServerHandshake(raw net.Conn) (net.Conn, credentials.AuthInfo, error) {
@@ -100,35 +100,35 @@ func (c *callerCredentials) Clone() credentials.TransportCredentials {
 // callerInfo holds a connection's TLS state and the caller's identity.
 type callerInfo struct {
 	credentials.TLSInfo
-	identity Identity
+	identity identity.Identity
 }
 
-func newCallerInfo(creds *Credentials, state tls.ConnectionState) callerInfo {
+func newCallerInfo(creds *identity.Credentials, state tls.ConnectionState) callerInfo {
 	return callerInfo{credentials.TLSInfo{State: state, CommonAuthInfo: credentials.CommonAuthInfo{SecurityLevel: credentials.PrivacyAndIntegrity}}, creds.Caller(state)}
 }
 
 // callerOf returns the identity of the caller. It returns the zero Identity if there is none, which
 // mutual TLS rules out.
-func callerOf(ctx context.Context) Identity {
+func callerOf(ctx context.Context) identity.Identity {
 	p, ok := peer.FromContext(ctx)
 	if !ok {
-		return Identity{}
+		return identity.Identity{}
 	}
 	return identityOf(p)
 }
 
 // identityOf returns the identity of the remote end of an incoming or outgoing connection.
-func identityOf(p *peer.Peer) Identity {
+func identityOf(p *peer.Peer) identity.Identity {
 	switch info := p.AuthInfo.(type) {
 	case callerInfo:
 		return info.identity
 	case credentials.TLSInfo:
 		if len(info.State.PeerCertificates) > 0 {
-			id, _ := IdentityOf(info.State.PeerCertificates[0]) // zero if the certificate has none
+			id, _ := identity.FromCertificate(info.State.PeerCertificates[0]) // zero if the certificate has none
 			return id
 		}
 	}
-	return Identity{}
+	return identity.Identity{}
 }
 
 // serveAPI answers gRPC calls until the context ends. Running calls then get two seconds to finish.

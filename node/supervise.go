@@ -10,6 +10,7 @@ import (
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/consensus"
 	"github.com/risknet/risknet/node/alarms"
+	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/system"
 	"github.com/risknet/risknet/store"
@@ -21,7 +22,7 @@ var errReopen = errors.New("the node must be reopened")
 
 // Serve opens a node and runs it until ctx is done or the node fails. It reopens the node after a
 // recoverable failure. If onOpen is not nil, Serve calls it each time the node has been opened.
-func Serve(ctx context.Context, cfg Config, env Environment, log *slog.Logger, onOpen func(*Node)) error {
+func Serve(ctx context.Context, cfg config.Config, env Environment, log *slog.Logger, onOpen func(*Node)) error {
 	env.refusals = newRefusalCounter()
 	log = alarms.RecordAlarms(log, env.withDefaults().Now)
 	probes, err := openProbes(cfg.Listen.Probe, env.withDefaults(), log)

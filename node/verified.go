@@ -9,6 +9,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/payment/stored"
 	"github.com/risknet/risknet/internal/payment/verification"
 	"github.com/risknet/risknet/node/answers"
@@ -26,7 +27,7 @@ type verifiedPayments struct {
 }
 
 // Complete adds the payee among subjects. The stored decision supplies any part that the request omits.
-func (v verifiedPayments) Complete(ctx context.Context, caller Identity, subjects []*apiv1.Subject, passed *verification.Passed) error {
+func (v verifiedPayments) Complete(ctx context.Context, caller identity.Identity, subjects []*apiv1.Subject, passed *verification.Passed) error {
 	payees, err := v.checks.get().Payees(caller, subjects)
 	if err != nil {
 		return err

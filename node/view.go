@@ -9,9 +9,6 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// SourceOf adapts a store reader for use by package check.
-func SourceOf(r *store.Reader) check.Source { return serving.Source(r) }
-
 // applyStoreChanges updates the view (the state that checks read) and other components after a store
 // transaction. It runs on the goroutine that applies entries, after the commit and before receipts are
 // sent. So by the time a caller gets a receipt, the view reflects the caller's command.
@@ -90,9 +87,6 @@ func (n *Node) isUnlisted(version uint64, k store.Key) bool {
 func (n *Node) listingChecksum(version uint64, k store.Key) (uint16, bool) {
 	return n.checker.ListingChecksum(version, check.Key{Kind: k.Kind, Token: k.Token})
 }
-
-// BatchOf converts the changes of a transaction for package check. It omits rules and policy.
-func BatchOf(changes store.TransactionChanges) check.Batch { return serving.BatchOf(changes) }
 
 // refreshKeys loads the token keys. It stops the node if a key that the network still uses is
 // missing, because payment checks could not find the listings hashed with that key. A node that is

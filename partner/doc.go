@@ -7,9 +7,6 @@
 // only on its messages and the current time; see [HoldState] and [WarningState]. So both
 // institutions, and an auditor, compute the same state. A message that breaks the rules has no
 // effect on the state.
-//
-// This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
-// and the types that those three expose.
 package partner
 
 import (

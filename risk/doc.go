@@ -9,7 +9,4 @@
 // The package also encodes and decodes the data. Each signed or hashed value has exactly one
 // encoding, and a decoder refuses all others. The layouts are described at the types, and
 // testdata/vectors has examples that must not change.
-//
-// This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
-// and the types that those three expose.
 package risk

@@ -16,7 +16,4 @@
 //
 // The package never reads the state of the network, a clock or random numbers. The same program
 // always makes the same decision for the same facts.
-//
-// This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
-// and the types that those three expose.
 package rules

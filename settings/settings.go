@@ -5,9 +5,6 @@
 // not a valid count, but "256" in quotes is a valid count. Unknown keys, repeated keys and values
 // of the wrong type are refused. Errors include the line, the key and a suggested fix. YAML aliases
 // are not expanded in advance, so no input can make parsing slow.
-//
-// This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
-// and the types that those three expose.
 package settings
 
 import (

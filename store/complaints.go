@@ -81,8 +81,3 @@ func (s *Store) SealingKeys() (keys []*risk.SealingKey, err error) {
 
 // Holidays returns the periods during which the deadlines of complaints are paused.
 func (s *Store) Holidays() (risk.Holidays, error) { return risk.LoadHolidays(s.state()) }
-
-// ClosedDays is the old name of Holidays.
-//
-// Deprecated: see [Store.Holidays].
-func (s *Store) ClosedDays() (risk.Holidays, error) { return s.Holidays() }

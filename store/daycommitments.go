@@ -6,11 +6,6 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// DaysClosed is the old name of DayCommitments.
-//
-// Deprecated: see [Store.DayCommitments].
-func (s *Store) DaysClosed(visit func(*risk.ClosedDay)) error { return s.DayCommitments(visit) }
-
 // DayCommitments calls visit for each closed day. An institution closes a day by publishing a hash
 // of its payment totals for that day.
 func (s *Store) DayCommitments(visit func(*risk.ClosedDay)) error {

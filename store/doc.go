@@ -15,7 +15,4 @@
 // Package consensus calls [Store.Apply], [Store.Sync], [Store.OpenImage] and [Staging.Install] on
 // its own goroutines, and never Apply and Install at the same time. All other methods can be called
 // from any goroutine, and [Store.AddChunk] also at the same time as Apply.
-//
-// This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
-// and the types that those three expose.
 package store

@@ -14,8 +14,10 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/enrol"
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/settings"
 )
@@ -213,7 +215,7 @@ func (a *nodeAdder) join(ctx context.Context, added *Added) error {
 	token, err := enrol.ParseToken(added.Token)
 	if err == nil {
 		_, err = enrol.Join(ctx, enrol.JoinOptions{Token: token, Dir: added.Node.Dir,
-			Raft: addresses[0], API: addresses[1], HTTP: addresses[2], Tune: func(cfg *node.Config) {
+			Raft: addresses[0], API: addresses[1], HTTP: addresses[2], Tune: func(cfg *config.Config) {
 				a.tune(cfg)
 				cfg.Listen.Redis, cfg.Redis.Plain = addresses[3], true
 			}})
@@ -248,7 +250,7 @@ func (a *nodeAdder) invite(n PlannedNode, ttl time.Duration) (*enrol.Invitation,
 	return invitation, nil
 }
 
-func (a *nodeAdder) loadAuthority() (*node.Authority, error) {
+func (a *nodeAdder) loadAuthority() (*identity.Authority, error) {
 	cert, err := os.ReadFile(filepath.Join(a.plan.Dir, "ca.pem"))
 	if err != nil {
 		return nil, fmt.Errorf("--dir: %w", err)
@@ -257,13 +259,13 @@ func (a *nodeAdder) loadAuthority() (*node.Authority, error) {
 	if err != nil {
 		return nil, fmt.Errorf("--dir: %w", err)
 	}
-	return node.LoadAuthority(cert, key)
+	return identity.LoadAuthority(cert, key)
 }
 
 // tune copies the timeouts and limits of the other nodes to the new node's configuration. It also
 // enables the socket through which tests inject faults.
-func (a *nodeAdder) tune(cfg *node.Config) {
-	if base, err := node.LoadConfig(a.baseConfig); err == nil {
+func (a *nodeAdder) tune(cfg *config.Config) {
+	if base, err := config.Load(a.baseConfig); err == nil {
 		cfg.Raft, cfg.Stale, cfg.Disk, cfg.Limits = base.Raft, base.Stale, base.Disk, base.Limits
 		cfg.Log, cfg.Development = base.Log, base.Development
 	}
@@ -274,7 +276,7 @@ func (a *nodeAdder) tune(cfg *node.Config) {
 // the node's institution at that node. If the institution has no profile yet, it is admitted first.
 func (a *nodeAdder) finishSetup(ctx context.Context, added *Added) error {
 	n := &added.Node
-	cfg, err := node.LoadConfig(n.Config)
+	cfg, err := config.Load(n.Config)
 	if err != nil {
 		return err
 	}
@@ -282,7 +284,7 @@ func (a *nodeAdder) finishSetup(ctx context.Context, added *Added) error {
 	if n.ID, err = risk.ParseID(cfg.ID); err != nil {
 		return err
 	}
-	logKey, err := node.LoadSigningKey(cfg.LogKey)
+	logKey, err := identity.LoadSigningKey(cfg.LogKey)
 	if err != nil {
 		return err
 	}

@@ -12,7 +12,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -80,7 +80,7 @@ func (n *network) renewCertificate(p *client.Profile) tls.Certificate {
 	n.t.Helper()
 	old, err := tls.LoadX509KeyPair(p.Certificate, p.Key)
 	n.must(err)
-	id, err := node.IdentityOf(old.Leaf)
+	id, err := identity.FromCertificate(old.Leaf)
 	n.must(err)
 	cert, key, err := n.authority().Issue(id, nil, time.Now())
 	n.must(errors.Join(err, os.WriteFile(p.Key, key, 0o600), os.WriteFile(p.Certificate, cert, 0o600)))

@@ -25,7 +25,10 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/config"
+	"github.com/risknet/risknet/node/serving"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
 )
@@ -227,7 +230,7 @@ func TestUnknownFieldsOfCheckAreRefused(t *testing.T) {
 
 func TestLimitsOfCheck(t *testing.T) {
 	t.Parallel()
-	n := startWithOptions(t, Options{Nodes: 1, Tune: func(cfg *node.Config) { cfg.Limits.SizeWait = 100 * time.Millisecond }})
+	n := startWithOptions(t, Options{Nodes: 1, Tune: func(cfg *config.Config) { cfg.Limits.SizeWait = 100 * time.Millisecond }})
 	checks := apiv1.NewChecksClient(n.conn(hubName, "n1"))
 	subject := []*apiv1.Subject{{Kind: "device", Value: "x"}}
 	batch := func(size int) *apiv1.CheckBatchRequest {
@@ -291,7 +294,7 @@ func (n *network) sendFaultCommand(name, command string) {
 
 func TestIsolatedNodeAnswersAsStaleUntilItIsBack(t *testing.T) {
 	t.Parallel()
-	n := startWithOptions(t, Options{Nodes: 3, Voters: 3, Tune: func(cfg *node.Config) { cfg.Limits.SubmitWait = time.Second }})
+	n := startWithOptions(t, Options{Nodes: 3, Voters: 3, Tune: func(cfg *config.Config) { cfg.Limits.SubmitWait = time.Second }})
 	follower := n.runningNames()[0]
 	if follower == n.awaitLeader() {
 		follower = n.runningNames()[1]
@@ -424,11 +427,11 @@ func TestCertificateWorksOnlyForItsRole(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ca, err := node.LoadAuthority(caPEM, caKey)
+	ca, err := identity.LoadAuthority(caPEM, caKey)
 	if err != nil {
 		t.Fatal(err)
 	}
-	certPEM, keyPEM, err := ca.Issue(node.Identity{Network: "elsewhere", Institution: hubName, Role: node.RoleHub, Name: hubName}, nil, time.Now())
+	certPEM, keyPEM, err := ca.Issue(identity.Identity{Network: "elsewhere", Institution: hubName, Role: identity.RoleHub, Name: hubName}, nil, time.Now())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -455,8 +458,8 @@ func TestNodeWithTokenKeyOfOtherNetworkDoesNotStart(t *testing.T) {
 		text []byte
 		want string
 	}{
-		"another key":   {node.FormatTokenKeys([]node.TokenKey{{Epoch: 1, Secret: [32]byte{1}}}), "epoch 1 is not the network's key; get the correct key from the hub"},
-		"another epoch": {node.FormatTokenKeys([]node.TokenKey{{Epoch: 2, Secret: [32]byte{1}}}), "epoch 1 is missing"},
+		"another key":   {node.FormatTokenKeys([]serving.TokenKey{{Epoch: 1, Secret: [32]byte{1}}}), "epoch 1 is not the network's key; get the correct key from the hub"},
+		"another epoch": {node.FormatTokenKeys([]serving.TokenKey{{Epoch: 2, Secret: [32]byte{1}}}), "epoch 1 is missing"},
 		"empty":         {nil, "contains no keys"},
 		"binary":        {[]byte{0, 1, 2, 0xff}, "token.keys:1: expected an epoch number"},
 	} {

@@ -17,8 +17,10 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/testkit/await"
 	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -47,12 +49,12 @@ func (n *network) eventually(description string, condition func() bool) {
 
 func TestRunningNodeUsesNewCertificateAtAllPorts(t *testing.T) {
 	n := start(t, 2, 1)
-	c := n.caller("n2", node.RoleNode, "hub", "n1")
+	c := n.caller("n2", identity.RoleNode, "hub", "n1")
 	before := map[string]string{}
 	for port, address := range c.target.ports() {
 		before[port] = c.certificateSerial(address)
 	}
-	cert, key, err := n.authority().Issue(node.Identity{Network: n.Plan.Network, Institution: "member-1", Role: node.RoleNode, Name: "n2"},
+	cert, key, err := n.authority().Issue(identity.Identity{Network: n.Plan.Network, Institution: "member-1", Role: identity.RoleNode, Name: "n2"},
 		[]string{"127.0.0.1", "localhost"}, time.Now().Add(time.Minute))
 	err = errors.Join(err, os.WriteFile(filepath.Join(c.target.Dir, "tls.key"), key, 0o600), os.WriteFile(filepath.Join(c.target.Dir, "tls.pem"), cert, 0o600))
 	if err != nil {
@@ -75,7 +77,7 @@ func TestRunningNodeUsesNewCertificateAtAllPorts(t *testing.T) {
 func TestCertificateWithoutRoleIsRefusedAtEachPort(t *testing.T) {
 	n := start(t, 1, 1)
 	wantRefused := func(network, role string) {
-		c := n.callerWithIdentity("n1", node.Identity{Network: network, Institution: "hub", Role: role, Name: "n1"})
+		c := n.callerWithIdentity("n1", identity.Identity{Network: network, Institution: "hub", Role: role, Name: "n1"})
 		for _, endpoint := range []string{"raft", "/risknet.v1.Registry/Network", "GET /livez"} {
 			if err := c.try(n.ctx, endpoint); err == nil {
 				t.Errorf("%s of network %s is let in at %s", role, network, endpoint)
@@ -84,8 +86,8 @@ func TestCertificateWithoutRoleIsRefusedAtEachPort(t *testing.T) {
 	}
 	wantRefused(n.Plan.Network, "inviter")
 	wantRefused(n.Plan.Network, "admin")
-	wantRefused("elsewhere", node.RoleNode)
-	wantRefused("elsewhere", node.RoleHub)
+	wantRefused("elsewhere", identity.RoleNode)
+	wantRefused("elsewhere", identity.RoleHub)
 }
 
 // A removed node gets no more updates, so it may not know of its removal. Even so, it must not be
@@ -94,7 +96,7 @@ func TestRemovedNodeCannotRecoverNetwork(t *testing.T) {
 	n := start(t, 3, 1)
 	planned, err := n.planned("n3")
 	n.must(err)
-	cfg, err := node.LoadConfig(planned.Config)
+	cfg, err := config.Load(planned.Config)
 	n.must(err)
 	n.must(n.Kill("n3"))
 	_, err = n.author(hubName).Do(n.ctx, &risk.RemoveNode{Node: planned.ID}, nil, nil)
@@ -114,7 +116,7 @@ func TestNodeMayAskPeersOnlyAboutItself(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		c := n.caller("n1", node.RoleNode, institution, name)
+		c := n.caller("n1", identity.RoleNode, institution, name)
 		_, err = apiv1.NewPeersClient(c.conn).Witness(n.ctx, &apiv1.WitnessRequest{Node: planned.ID.String()})
 		return err
 	}

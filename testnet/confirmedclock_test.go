@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/config"
 )
 
 // All clocks jump together, so the followers confirm the leader's clock, and the leader theirs.
@@ -18,7 +19,7 @@ func TestConfirmedClocksDeleteOldNotesAtOnce(t *testing.T) {
 	now := func() time.Time { return time.Now().Add(time.Duration(offset.Load())) }
 	n := startWithOptions(t, Options{Nodes: 3, Voters: 3,
 		Environment: func(string) node.Environment { return node.Environment{Now: now} },
-		Tune:        func(c *node.Config) { c.Journal.Keep = time.Hour }})
+		Tune:        func(c *config.Config) { c.Journal.Keep = time.Hour }})
 	names := []string{"n1", "n2", "n3"}
 	awaitNotes := func(name, count string) {
 		n.eventually(name+" has "+count+" notes in its journal", func() bool {

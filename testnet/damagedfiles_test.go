@@ -14,6 +14,7 @@ import (
 	"github.com/dgraph-io/badger/v4"
 
 	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
 )
@@ -155,7 +156,7 @@ func TestSoleNodeThatLosesATableKeepsItsFiles(t *testing.T) {
 	n := startWithOptions(t, Options{Nodes: 1, Voters: 1, Tune: shortLog})
 	n.truncateLog("n1")
 	n.loseTables("n1")
-	cfg, err := node.LoadConfig(filepath.Join(n.dir("n1"), "node.yaml"))
+	cfg, err := config.Load(filepath.Join(n.dir("n1"), "node.yaml"))
 	n.must(err)
 	for range 2 {
 		err := node.Serve(n.ctx, cfg, node.Environment{}, n.Log, nil)

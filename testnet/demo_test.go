@@ -15,8 +15,8 @@ import (
 	"unicode"
 
 	"github.com/risknet/risknet/explain"
-	"github.com/risknet/risknet/node"
-	"github.com/risknet/risknet/replay"
+	replaying "github.com/risknet/risknet/internal/backtest/simulation"
+	"github.com/risknet/risknet/node/config"
 )
 
 const figuresInEnglish = `
@@ -86,14 +86,14 @@ func wantOneLanguage(t *testing.T, output string, chinese bool) {
 }
 
 func TestDemoExplainsItsFigures(t *testing.T) {
-	result := &replay.Result{Payments: 22814, Frauds: map[uint8]int{1: 1900}, Policies: map[string]*replay.Tally{}}
-	for i, name := range replay.Policies() {
-		result.Policies[name] = &replay.Tally{Frauds: map[uint8]int{1: 1300 - 100*i}, Stopped: 1800 - 400*i}
+	result := &replaying.Result{Frauds: map[uint8]int{1: 1900}, Policies: map[string]*replaying.Tally{}}
+	for i, name := range replaying.Policies() {
+		result.Policies[name] = &replaying.Tally{Frauds: map[uint8]int{1: 1300 - 100*i}, Stopped: 1800 - 400*i}
 	}
 	for chinese, want := range map[bool]string{false: figuresInEnglish, true: figuresInChinese} {
 		var out bytes.Buffer
 		d := &Demo{Out: &out, Chinese: chinese}
-		d.printComparison(result)
+		d.printComparison(result, 22814)
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("got\n%s--- want\n%s", out.String(), want)
 		}
@@ -172,13 +172,13 @@ func TestLongWaitPrintsMessages(t *testing.T) {
 }
 
 func TestElectionTimeoutIsLongerOnSlowMachine(t *testing.T) {
-	defaultTimeout := node.DefaultConfig().Raft.Heartbeat
+	defaultTimeout := config.Default().Raft.Heartbeat
 	for startDuration, want := range map[time.Duration]time.Duration{
 		20 * time.Millisecond: defaultTimeout, time.Second / 10: defaultTimeout, time.Second / 2: 2500 * time.Millisecond, time.Minute: maxElectionTimeout,
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			d := &Demo{begin: time.Now().Add(-startDuration)}
-			first, second := node.DefaultConfig(), node.DefaultConfig()
+			first, second := config.Default(), config.Default()
 			d.setTimeouts(&first)
 			d.begin = d.begin.Add(-time.Minute)
 			d.setTimeouts(&second)

@@ -15,7 +15,6 @@ import (
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/payment/scorecard"
 	"github.com/risknet/risknet/internal/sample/demostory"
-	"github.com/risknet/risknet/replay"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -25,8 +24,8 @@ var comparedPolicies = []struct {
 	name        string
 	description explain.Text
 }{
-	{replay.DefaultUnshared, i18n.Textf("each institution knows only its own reports")},
-	{replay.Default, i18n.Textf("risknet: the institutions share their reports")},
+	{replaying.DefaultUnshared, i18n.Textf("each institution knows only its own reports")},
+	{replaying.Default, i18n.Textf("risknet: the institutions share their reports")},
 }
 
 const (
@@ -78,13 +77,14 @@ func (d *Demo) showBenefit(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	d.printComparison(&replay.Result{Payments: len(payments.Payments), Frauds: result.Frauds, Policies: result.Policies})
+	d.printComparison(result, len(payments.Payments))
 	return nil
 }
 
 // printComparison prints the results with and without sharing, and explains the figures.
-func (d *Demo) printComparison(result *replay.Result) {
-	frauds, good := explain.FormatNumber(result.Total()), explain.FormatNumber(result.Payments-result.Total())
+func (d *Demo) printComparison(result *replaying.Result, payments int) {
+	allFrauds := replaying.Tally{Frauds: result.Frauds}
+	frauds, good := explain.FormatNumber(allFrauds.Caught()), explain.FormatNumber(payments-allFrauds.Caught())
 	d.printLine("Each day a fake shop opens, and delivers only one order in ten. Half of its victims complain, about a day later.")
 	d.printLine("Three accounts a day are also stolen and used at legitimate merchants. Both rows use the same payments and the same rules.")
 	d.printLine("A payment counts as stopped if the advice was to verify the payer, or anything stricter.")

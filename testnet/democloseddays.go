@@ -65,7 +65,7 @@ func closedBy(p demostory.Payment) string {
 func (s *story) totalsOf(institution string, midnight time.Time) figures.Day {
 	day := figures.Day{Date: midnight.Format(time.DateOnly)}
 	for _, channel := range demostory.Channels {
-		day.Figures = append(day.Figures, figures.Figure{Words: figures.Dimensions{Rail: "netsunion", Channel: channel, Scene: "domestic", Currency: "CNY"}})
+		day.Figures = append(day.Figures, figures.Figure{Dimensions: figures.Dimensions{Rail: "netsunion", Channel: channel, Scene: "domestic", Currency: "CNY"}})
 	}
 	number := midnight.Sub(s.start).Round(24*time.Hour) / (24 * time.Hour)
 	for _, p := range demostory.Day(s.start, int(number)) {

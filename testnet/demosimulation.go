@@ -11,7 +11,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/sample/demostory"
-	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -25,7 +25,7 @@ const (
 
 // tune adapts a node's settings for the demo: longer timeouts on a slow machine, and less disk
 // space.
-func (d *Demo) tune(cfg *node.Config) {
+func (d *Demo) tune(cfg *config.Config) {
 	d.setTimeouts(cfg)
 	// Subjects is the size of the table of payment counters. Habits is the size of the table of
 	// typical amounts.

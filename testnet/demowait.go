@@ -10,7 +10,7 @@ import (
 	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/config"
 )
 
 // The demo's waits have no deadline, because the machine may be arbitrarily slow. They continue as
@@ -33,7 +33,7 @@ const (
 // setTimeouts lengthens the Raft timeouts on a slow machine, where late heartbeats would cause constant
 // elections. It estimates the machine's speed from the time that the demo has taken so far. On an idle
 // machine, the demo gets here within 0.1 s.
-func (d *Demo) setTimeouts(cfg *node.Config) {
+func (d *Demo) setTimeouts(cfg *config.Config) {
 	if d.setupDuration == 0 { // all nodes get the same timeouts
 		d.setupDuration = time.Since(d.begin)
 	}
@@ -43,7 +43,7 @@ func (d *Demo) setTimeouts(cfg *node.Config) {
 }
 
 // setElectionTimeout sets how long followers wait for a heartbeat before they elect a new leader.
-func setElectionTimeout(cfg *node.Config, timeout time.Duration) {
+func setElectionTimeout(cfg *config.Config, timeout time.Duration) {
 	cfg.Raft.Heartbeat, cfg.Raft.Election, cfg.Raft.Lease = timeout, timeout, timeout/2
 }
 

@@ -4,7 +4,4 @@
 // ([Local]). Every part is the real one: TLS, disks, raft.
 //
 // It is never imported by a node.
-//
-// This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
-// and the types that those three expose.
 package testnet

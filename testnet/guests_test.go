@@ -19,7 +19,9 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/internal/access/identity"
+	"github.com/risknet/risknet/node/config"
+	"github.com/risknet/risknet/node/serving"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -27,7 +29,7 @@ const guestTestPhone = "13800138000"
 
 // startWithGuest starts a network whose only node belongs to the hub, so member-1 is its guest.
 func startWithGuest(t *testing.T, moreGuests ...string) *network {
-	return startWithOptions(t, Options{Nodes: 1, Voters: 1, Tune: func(cfg *node.Config) {
+	return startWithOptions(t, Options{Nodes: 1, Voters: 1, Tune: func(cfg *config.Config) {
 		cfg.Redis.Plain = false
 		cfg.Serves = append(cfg.Serves, moreGuests...)
 	}})
@@ -125,8 +127,8 @@ func TestHostsExceptionDoesNotCountForGuest(t *testing.T) {
 	_, err := n.client("hub", "").PutOverride(n.ctx, client.Exception{Kind: risk.KindPhone, Value: guestTestPhone,
 		Advice: risk.Allow, Until: time.Now().Add(time.Hour), Comment: "our customer"})
 	n.must(err)
-	n.caller("n1", node.RoleHub, "hub", "app").wantAtEachDoor(stepUpPattern, false)
-	guest := n.caller("n1", node.RoleMember, "member-1", "app")
+	n.caller("n1", identity.RoleHub, "hub", "app").wantAtEachDoor(stepUpPattern, false)
+	guest := n.caller("n1", identity.RoleMember, "member-1", "app")
 	guest.wantAtEachDoor(stepUpPattern, true)
 	guest.wantAtEachDoor(allowPattern+"|our customer", false)
 }
@@ -134,7 +136,7 @@ func TestHostsExceptionDoesNotCountForGuest(t *testing.T) {
 func TestGuestsPurposesAndStageHoldAtEachDoor(t *testing.T) {
 	t.Parallel()
 	n := startWithGuest(t)
-	host, guest := n.caller("n1", node.RoleHub, "hub", "app"), n.caller("n1", node.RoleMember, "member-1", "app")
+	host, guest := n.caller("n1", identity.RoleHub, "hub", "app"), n.caller("n1", identity.RoleMember, "member-1", "app")
 	reporter := n.reporterOf("member-1")
 
 	n.decideAsHub(&risk.SetPurposes{Reporter: reporter, From: risk.AllPurposes, To: risk.PurposeAML})
@@ -161,7 +163,7 @@ func TestGuestsPurposesAndStageHoldAtEachDoor(t *testing.T) {
 func TestGuestWithUnknownReportingIDIsRefused(t *testing.T) {
 	t.Parallel()
 	n := startWithGuest(t, "bank="+risk.ID{1}.String())
-	guest := n.caller("n1", node.RoleMember, "bank", "app")
+	guest := n.caller("n1", identity.RoleMember, "bank", "app")
 	const refusal = "serves: node n1 is configured with a reporter id for bank that is not in its ledger"
 	guest.wantAtEachDoor(refusal, true)
 	guest.wantBulkReads(refusal)
@@ -169,7 +171,7 @@ func TestGuestWithUnknownReportingIDIsRefused(t *testing.T) {
 
 func TestHostsSuspensionDoesNotApplyToOtherMembers(t *testing.T) {
 	t.Parallel()
-	n := startWithOptions(t, Options{Nodes: 2, Voters: 1, Tune: func(cfg *node.Config) {
+	n := startWithOptions(t, Options{Nodes: 2, Voters: 1, Tune: func(cfg *config.Config) {
 		cfg.Serves = append(cfg.Serves, "guest")
 	}})
 	n.decideAsHub(&risk.ChangeStage{Reporter: n.reporterOf("member-1"), To: risk.StageSuspended})
@@ -177,10 +179,10 @@ func TestHostsSuspensionDoesNotApplyToOtherMembers(t *testing.T) {
 		role, institution string
 		wantUnenforced    bool
 	}{
-		{node.RoleMember, "member-1", true},
-		{node.RoleHub, "hub", true}, // the hub's conformance test relies on this
-		{node.RoleMember, "guest", false},
-		{node.RoleMember, "bank", false},
+		{identity.RoleMember, "member-1", true},
+		{identity.RoleHub, "hub", true}, // the hub's conformance test relies on this
+		{identity.RoleMember, "guest", false},
+		{identity.RoleMember, "bank", false},
 	} {
 		checks := apiv1.NewChecksClient(n.caller("n2", c.role, c.institution, "app").conn)
 		payment := &apiv1.Payment{Amount: 100, Currency: "CNY"}
@@ -195,9 +197,9 @@ func TestHostsSuspensionDoesNotApplyToOtherMembers(t *testing.T) {
 func TestGuestSendsItsHostNoIdentifierForASearch(t *testing.T) {
 	t.Parallel()
 	n := startWithGuest(t)
-	second := node.TokenKey{Epoch: 2}
+	second := serving.TokenKey{Epoch: 2}
 	second.Secret[0] = 2
-	n.restartWithKeys(func(keys []node.TokenKey) []node.TokenKey { return append(keys, second) })
+	n.restartWithKeys(func(keys []serving.TokenKey) []serving.TokenKey { return append(keys, second) })
 	n.decideAsHub(&risk.OpenEpoch{Epoch: 2, Commitment: risk.CommitEpochKey(second.Secret)})
 	n.decideAsHub(&risk.CloseEpoch{Epoch: 1})
 	for profile, wantTokens := range map[string]int{"hub": 2, "member-1": 1} {

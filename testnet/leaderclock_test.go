@@ -15,6 +15,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -29,7 +30,7 @@ func startWrongClocks(t *testing.T, nodes int) *wrongClocks {
 	t.Parallel()
 	w := &wrongClocks{offsets: map[string]*atomic.Int64{"n1": {}, "n2": {}}}
 	w.network = startWithOptions(t, Options{
-		Nodes: nodes, Voters: 1, Tune: func(c *node.Config) { c.Limits.SubmitWait = time.Second },
+		Nodes: nodes, Voters: 1, Tune: func(c *config.Config) { c.Limits.SubmitWait = time.Second },
 		Environment: func(name string) node.Environment {
 			return node.Environment{Now: func() time.Time { return time.Now().Add(time.Duration(w.offsets[name].Load())) }}
 		},

@@ -16,6 +16,7 @@ import (
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/problem/readiness"
 	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -49,7 +50,7 @@ const localSubjects = 2048
 // that waits for an election or a timeout can set shorter ones with Options.Tune.
 func NewLocal(ctx context.Context, o Options, log *slog.Logger) (*Local, error) {
 	tune, setupTimer := o.Tune, &Demo{begin: time.Now()} // only for setTimeouts, which adapts to a slow machine
-	o.Tune = func(cfg *node.Config) {
+	o.Tune = func(cfg *config.Config) {
 		setElectionTimeout(cfg, maxElectionTimeout)
 		cfg.Limits.SubmitWait, cfg.Limits.SizeWait, cfg.Limits.CheckWait = time.Minute, time.Minute, time.Minute
 		cfg.Dynamics.Subjects, cfg.Dynamics.Habits = localSubjects, 16*localSubjects
@@ -150,7 +151,7 @@ func (l *Local) start(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
-	cfg, err := node.LoadConfig(planned.Config)
+	cfg, err := config.Load(planned.Config)
 	if err != nil {
 		return err
 	}

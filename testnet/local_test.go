@@ -25,6 +25,8 @@ import (
 	"github.com/risknet/risknet/internal/testkit/await"
 	"github.com/risknet/risknet/internal/testkit/quicktests"
 	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/config"
+	"github.com/risknet/risknet/node/serving"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules/industry"
 )
@@ -41,7 +43,7 @@ func TestMain(m *testing.M) {
 
 // shortElections sets a short election timeout. On a slow machine, Demo.setTimeouts raises it
 // again.
-func shortElections(cfg *node.Config) { setElectionTimeout(cfg, 300*time.Millisecond) }
+func shortElections(cfg *config.Config) { setElectionTimeout(cfg, 300*time.Millisecond) }
 
 // network is a running network and the test that uses it.
 type network struct {
@@ -353,7 +355,7 @@ func TestRuleSetIsActivatedAndRestoredOnAllNodes(t *testing.T) {
 // If a node needs entries that were truncated from the Raft log, it gets a Raft snapshot instead.
 func TestNodeThatIsFarBehindGetsSnapshot(t *testing.T) {
 	t.Parallel()
-	n := startWithOptions(t, Options{Nodes: 3, Voters: 3, Tune: func(cfg *node.Config) {
+	n := startWithOptions(t, Options{Nodes: 3, Voters: 3, Tune: func(cfg *config.Config) {
 		cfg.Raft.TrailingLogs, cfg.Raft.SnapshotThreshold, cfg.Raft.SnapshotInterval = 4, 8, 100*time.Millisecond
 	}})
 	n.report("member-1", "n2", risk.KindIP, testIPs(0, 100)...)
@@ -421,8 +423,8 @@ func TestEpochNeedsItsTokenKey(t *testing.T) {
 	}
 	old := n.report("hub", "n1", risk.KindPhone, "+8613800138000")
 
-	second := node.TokenKey{Epoch: 2, Secret: [32]byte{2}}
-	n.restartWithKeys(func(keys []node.TokenKey) []node.TokenKey { return append(keys, second) })
+	second := serving.TokenKey{Epoch: 2, Secret: [32]byte{2}}
+	n.restartWithKeys(func(keys []serving.TokenKey) []serving.TokenKey { return append(keys, second) })
 	author, err = client.NewAuthor(n.ctx, n.client(hubName, "n1"))
 	if err != nil {
 		t.Fatal(err)
@@ -436,12 +438,12 @@ func TestEpochNeedsItsTokenKey(t *testing.T) {
 			t.Errorf("%s is listed under one of two epochs, but got %v", value, answer)
 		}
 	}
-	if err := n.tryRestartWithKeys(func(keys []node.TokenKey) []node.TokenKey { return keys[:1] }); err == nil || !strings.Contains(err.Error(), "the key of epoch 2 is missing") {
+	if err := n.tryRestartWithKeys(func(keys []serving.TokenKey) []serving.TokenKey { return keys[:1] }); err == nil || !strings.Contains(err.Error(), "the key of epoch 2 is missing") {
 		t.Errorf("started without a key that is in use: %v", err)
 	}
 }
 
-func (n *network) restartWithKeys(change func([]node.TokenKey) []node.TokenKey) {
+func (n *network) restartWithKeys(change func([]serving.TokenKey) []serving.TokenKey) {
 	n.t.Helper()
 	if err := n.tryRestartWithKeys(change); err != nil {
 		n.t.Fatal(err)
@@ -452,7 +454,7 @@ func (n *network) restartWithKeys(change func([]node.TokenKey) []node.TokenKey) 
 }
 
 // tryRestartWithKeys stops n1, changes its token keys and starts it.
-func (n *network) tryRestartWithKeys(change func([]node.TokenKey) []node.TokenKey) error {
+func (n *network) tryRestartWithKeys(change func([]serving.TokenKey) []serving.TokenKey) error {
 	n.t.Helper()
 	if err := n.Stop(); err != nil {
 		n.t.Fatal(err)
@@ -472,7 +474,7 @@ func (n *network) tryRestartWithKeys(change func([]node.TokenKey) []node.TokenKe
 // holds for followers as well as for the leader.
 func TestListingAppliesOnceItsReceiptIsReturned(t *testing.T) {
 	t.Parallel()
-	n := startWithOptions(t, Options{Nodes: 3, Voters: 3, Tune: func(c *node.Config) {
+	n := startWithOptions(t, Options{Nodes: 3, Voters: 3, Tune: func(c *config.Config) {
 		c.Raft.CommitTimeout = 200 * time.Millisecond // followers learn of a commit this late
 	}})
 	for i := range 3 {

@@ -12,11 +12,12 @@ import (
 
 	"github.com/risknet/risknet/ledger"
 	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/risk"
 )
 
 // shortLog makes nodes truncate their logs after a few entries.
-func shortLog(c *node.Config) {
+func shortLog(c *config.Config) {
 	shortElections(c)
 	c.Raft.TrailingLogs, c.Raft.SnapshotThreshold, c.Raft.SnapshotInterval = 16, 8, 100*time.Millisecond
 }
@@ -71,7 +72,7 @@ func (n *network) recoverAndStart(name string) {
 
 func TestSoleNodeRebuildsItsStateFromItsLog(t *testing.T) {
 	t.Parallel()
-	n := startWithOptions(t, Options{Nodes: 1, Voters: 1, Tune: func(c *node.Config) { c.Disk.VerifyEvery = time.Second }})
+	n := startWithOptions(t, Options{Nodes: 1, Voters: 1, Tune: func(c *config.Config) { c.Disk.VerifyEvery = time.Second }})
 	n.report("hub", "n1", risk.KindIP, testIPs(0, 5)...)
 	server := n.serverID("n1")
 	for name, damage := range map[string]func(){

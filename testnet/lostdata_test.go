@@ -18,6 +18,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/testnet"
 	"github.com/risknet/risknet/testnet/sim"
 )
@@ -72,7 +73,7 @@ type fakeTimeNetwork struct {
 func startFakeTimeNetwork(t *testing.T, o testnet.Options) *fakeTimeNetwork {
 	tune := o.Tune
 	o.Now = time.Now()
-	o.Tune = func(c *node.Config) {
+	o.Tune = func(c *config.Config) {
 		c.FaultControl, c.Listen.Redis = "", "" // a real socket would block the fake clock
 		c.Dynamics.Subjects, c.Dynamics.Habits = 64, 1024
 		if tune != nil {
@@ -97,7 +98,7 @@ func startFakeTimeNetwork(t *testing.T, o testnet.Options) *fakeTimeNetwork {
 }
 
 func (n *fakeTimeNetwork) startNode(planned testnet.PlannedNode) *fakeTimeNode {
-	config, err := node.LoadConfig(planned.Config)
+	config, err := config.Load(planned.Config)
 	if err != nil {
 		n.t.Fatal(err)
 	}
@@ -162,7 +163,7 @@ func (n *fakeTimeNetwork) awaitRow(description string, isWanted func(*apiv1.Stat
 }
 
 type fakeTimeNode struct {
-	config node.Config
+	config config.Config
 	ended  chan error
 	stop   func()
 	atomic.Pointer[node.Node]

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -19,7 +20,7 @@ import (
 // configured ports and listens on others, so it can reach all nodes but no node can reach it.
 func (n *network) startCopy(dir string) *atomic.Pointer[node.Node] {
 	n.t.Helper()
-	cfg, err := node.LoadConfig(filepath.Join(dir, "node.yaml"))
+	cfg, err := config.Load(filepath.Join(dir, "node.yaml"))
 	n.must(err)
 	environment := node.Environment{Listen: func(string) (net.Listener, error) { return net.Listen("tcp", "127.0.0.1:0") }}
 	ctx, stop := context.WithCancel(n.ctx)
@@ -49,7 +50,7 @@ func (n *network) duplicateAlarm(name string) string {
 // while the copy is as up to date as the other nodes.
 func TestCopyWithSameAddressIsReportedAndNeverLeads(t *testing.T) {
 	t.Parallel()
-	n := startWithOptions(t, Options{Nodes: 3, Voters: 3, Tune: func(cfg *node.Config) {
+	n := startWithOptions(t, Options{Nodes: 3, Voters: 3, Tune: func(cfg *config.Config) {
 		shortElections(cfg)
 		// Keep elections rare, or the copy falls behind.
 		cfg.Raft.Heartbeat, cfg.Raft.Election, cfg.Raft.Lease = 3*time.Second, 3*time.Second, 1500*time.Millisecond

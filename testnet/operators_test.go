@@ -13,6 +13,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -78,7 +79,7 @@ func TestNodeWithFullAnchorDiskDoesNotLead(t *testing.T) {
 // startWithClocks starts a network, and returns a function that skews a node's clock.
 func startWithClocks(t *testing.T, nodes int) (n *network, setClock func(name string, offset time.Duration)) {
 	var clockOffsets sync.Map
-	tune := func(cfg *node.Config) {
+	tune := func(cfg *config.Config) {
 		shortElections(cfg)
 		// Keep the wait short, because a node with a slow clock never sees its own commands applied.
 		cfg.Limits.SubmitWait = 2 * time.Second
@@ -142,7 +143,7 @@ func TestClockSkewAlarmWithTwoNodes(t *testing.T) {
 // node must not be mistaken for a duplicate node.
 func TestNodeWithAddressAliasCanLead(t *testing.T) {
 	t.Parallel()
-	n := startWithOptions(t, Options{Nodes: 3, Voters: 3, Tune: func(cfg *node.Config) {
+	n := startWithOptions(t, Options{Nodes: 3, Voters: 3, Tune: func(cfg *config.Config) {
 		shortElections(cfg)
 		cfg.Listen.Raft = strings.Replace(cfg.Listen.Raft, "127.0.0.1", "localhost", 1)
 	}})

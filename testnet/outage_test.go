@@ -23,6 +23,7 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/problem/readiness"
 	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/serving"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -356,7 +357,7 @@ func TestWrongDataStopsPaymentsAtAClone(t *testing.T) {
 
 func TestWrongDataStopsPaymentsWithoutATokenKey(t *testing.T) {
 	o := startOutage(t, 1, "hub", "member-1")
-	keyFile, newKey := o.loadConfig("n1").TokenKeys, node.TokenKey{Epoch: 2, Secret: [32]byte{2}}
+	keyFile, newKey := o.loadConfig("n1").TokenKeys, serving.TokenKey{Epoch: 2, Secret: [32]byte{2}}
 	keys, err := node.LoadTokenKeys(keyFile)
 	o.must(err)
 	o.must(os.WriteFile(keyFile, node.FormatTokenKeys(append(keys, newKey)), 0o600))

@@ -13,7 +13,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -26,7 +26,7 @@ import (
 // directory "owed" and submits it again. It deletes the file once the command is in the ledger.
 func TestPromisedCommandIsRecordedAfterCrash(t *testing.T) {
 	t.Parallel()
-	n := startWithOptions(t, Options{Nodes: 3, Voters: 3, Tune: func(cfg *node.Config) {
+	n := startWithOptions(t, Options{Nodes: 3, Voters: 3, Tune: func(cfg *config.Config) {
 		shortElections(cfg)
 		cfg.Limits.SubmitWait = time.Second // limits the call to the disconnected leader
 	}})

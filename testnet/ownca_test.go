@@ -11,9 +11,11 @@ import (
 	"testing"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/testkit/await"
 	"github.com/risknet/risknet/internal/testkit/installed"
 	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -60,18 +62,18 @@ func (o *openssl) issueCertificate(name, subject string) tls.Certificate {
 func TestPrivateCAIsAcceptedOnlyByOwnNode(t *testing.T) {
 	t.Parallel()
 	privateCA := newOpenssl(t)
-	n := startWithOptions(t, Options{Nodes: 2, Voters: 1, Tune: func(cfg *node.Config) {
+	n := startWithOptions(t, Options{Nodes: 2, Voters: 1, Tune: func(cfg *config.Config) {
 		cfg.Development, cfg.Redis.Plain = true, false
 		if cfg.Name == "n2" {
 			cfg.TLS.Programs = privateCA.file("own.pem") // the CA that certifies client programs
 		}
 	}})
 	for role, subject := range map[string]string{
-		node.RoleMember:   "/O=hub/OU=hub/CN=till 7",
-		node.RoleOperator: "/OU=operator/CN=prometheus",
+		identity.RoleMember:   "/O=hub/OU=hub/CN=till 7",
+		identity.RoleOperator: "/OU=operator/CN=prometheus",
 	} {
 		certificate := privateCA.issueCertificate(role, subject)
-		id := node.Identity{Network: n.Plan.Network, Institution: "member-1", Role: role}
+		id := identity.Identity{Network: n.Plan.Network, Institution: "member-1", Role: role}
 		ownNode, otherNode := n.callerWithCertificate("n2", id, certificate), n.callerWithCertificate("n1", id, certificate)
 		for _, row := range node.Permissions() { // one row per endpoint, named by row.Door
 			if row.Door == "raft" {

@@ -16,6 +16,7 @@ import (
 	"google.golang.org/protobuf/types/known/emptypb"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/format/backup"
 	"github.com/risknet/risknet/node"
 )
@@ -54,13 +55,13 @@ func TestOtherInstitutionGetsNoOwnRecord(t *testing.T) {
 		}
 		return count
 	}
-	own := n.caller("n2", node.RoleOperator, "member-1", "ann")
+	own := n.caller("n2", identity.RoleOperator, "member-1", "ann")
 	if countRecords(own.receiveAll(n.ctx, "/risknet.v1.OwnData/BackupOwnData")) != 2 {
 		t.Fatal("the institution's own backup lacks a record")
 	}
 	for _, c := range []*caller{
-		n.caller("n2", node.RoleNode, "member-2", "n3"), n.caller("n2", node.RoleNode, "hub", "n1"),
-		n.caller("n2", node.RoleHub, "hub", "bea"), n.caller("n2", node.RoleAuditor, "auditor", "cem"),
+		n.caller("n2", identity.RoleNode, "member-2", "n3"), n.caller("n2", identity.RoleNode, "hub", "n1"),
+		n.caller("n2", identity.RoleHub, "hub", "bea"), n.caller("n2", identity.RoleAuditor, "auditor", "cem"),
 	} {
 		for _, row := range node.Permissions() {
 			if strings.HasPrefix(row.Door, "/risknet.") && countRecords(c.receiveAll(n.ctx, row.Door)) > 0 {
@@ -69,7 +70,7 @@ func TestOtherInstitutionGetsNoOwnRecord(t *testing.T) {
 		}
 	}
 
-	stream, err := apiv1.NewClusterClient(n.caller("n2", node.RoleNode, "member-2", "n3").conn).Backup(n.ctx, &apiv1.BackupRequest{})
+	stream, err := apiv1.NewClusterClient(n.caller("n2", identity.RoleNode, "member-2", "n3").conn).Backup(n.ctx, &apiv1.BackupRequest{})
 	n.must(err)
 	file, err := os.Create(filepath.Join(t.TempDir(), "n2.backup"))
 	n.must(err)

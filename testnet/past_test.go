@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -174,7 +174,7 @@ func TestNodeWithoutAnchorIsRebuiltByOtherNodes(t *testing.T) {
 // The node finds the damage even though no check reads the damaged data.
 func TestDamagedTableIsFoundWhileNodeRuns(t *testing.T) {
 	t.Parallel()
-	n := startWithOptions(t, Options{Nodes: 3, Voters: 3, Tune: func(c *node.Config) {
+	n := startWithOptions(t, Options{Nodes: 3, Voters: 3, Tune: func(c *config.Config) {
 		shortLog(c)
 		c.Disk.VerifyEvery = time.Second
 	}})

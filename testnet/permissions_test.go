@@ -25,15 +25,17 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/config"
 )
 
 // authority returns the network's CA.
-func (n *network) authority() *node.Authority {
+func (n *network) authority() *identity.Authority {
 	n.t.Helper()
 	cert, err := os.ReadFile(filepath.Join(n.Plan.Dir, "ca.pem"))
 	key, keyErr := os.ReadFile(filepath.Join(n.Plan.Dir, "ca.key"))
-	ca, caErr := node.LoadAuthority(cert, key)
+	ca, caErr := identity.LoadAuthority(cert, key)
 	if err := errors.Join(err, keyErr, caErr); err != nil {
 		n.t.Fatal(err)
 	}
@@ -41,7 +43,7 @@ func (n *network) authority() *node.Authority {
 }
 
 // certificate issues a certificate for id from the network's CA.
-func (n *network) certificate(id node.Identity) tls.Certificate {
+func (n *network) certificate(id identity.Identity) tls.Certificate {
 	n.t.Helper()
 	cert, key, err := n.authority().Issue(id, []string{"127.0.0.1"}, time.Now())
 	if err != nil {
@@ -67,15 +69,15 @@ type caller struct {
 
 func (n *network) caller(nodeName, role, institution, name string) *caller {
 	n.t.Helper()
-	return n.callerWithIdentity(nodeName, node.Identity{Network: n.Plan.Network, Institution: institution, Role: role, Name: name})
+	return n.callerWithIdentity(nodeName, identity.Identity{Network: n.Plan.Network, Institution: institution, Role: role, Name: name})
 }
 
-func (n *network) callerWithIdentity(nodeName string, id node.Identity) *caller {
+func (n *network) callerWithIdentity(nodeName string, id identity.Identity) *caller {
 	n.t.Helper()
 	return n.callerWithCertificate(nodeName, id, n.certificate(id))
 }
 
-func (n *network) callerWithCertificate(nodeName string, id node.Identity, certificate tls.Certificate) *caller {
+func (n *network) callerWithCertificate(nodeName string, id identity.Identity, certificate tls.Certificate) *caller {
 	n.t.Helper()
 	planned, err := n.planned(nodeName)
 	if err != nil {
@@ -183,7 +185,7 @@ func (c *caller) tryRaft() error {
 // must get access exactly if node.Permissions allows it. A refusal must name the role and the endpoint.
 func TestPermissionsOfEachRole(t *testing.T) {
 	t.Parallel()
-	n := startWithOptions(t, Options{Nodes: 2, Voters: 1, Tune: func(cfg *node.Config) {
+	n := startWithOptions(t, Options{Nodes: 2, Voters: 1, Tune: func(cfg *config.Config) {
 		cfg.Development = true
 		cfg.Serves = append(cfg.Serves, "guest")
 		cfg.Redis.Plain = false
@@ -211,12 +213,12 @@ func TestPermissionsOfEachRole(t *testing.T) {
 func (c *caller) wantAccess(ctx context.Context, endpoint string, allowed bool) {
 	wantText := fmt.Sprintf("role %q of %s may not use %s", c.role, c.institution, endpoint)
 	switch {
-	case endpoint == "raft", endpoint == "the Redis door" && c.role == node.RoleNode:
+	case endpoint == "raft", endpoint == "the Redis door" && c.role == identity.RoleNode:
 		wantText = "bad certificate" // TLS gives the client no more detail
-	case strings.HasPrefix(endpoint, "raw ") && c.role == node.RoleNode: // "raw identifiers in a check"
+	case strings.HasPrefix(endpoint, "raw ") && c.role == identity.RoleNode: // "raw identifiers in a check"
 		allowed = false // nodes never send checks as clients
 		fallthrough
-	case strings.HasPrefix(endpoint, "raw ") && c.role == node.RoleOperator:
+	case strings.HasPrefix(endpoint, "raw ") && c.role == identity.RoleOperator:
 		wantText = "may not use /risknet.v1.Checks/Check" // this permission is tested first
 	}
 	if allowed && strings.Contains(endpoint, "/Watch") { // an accepted caller waits for an event

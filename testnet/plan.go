@@ -12,8 +12,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -57,7 +59,7 @@ type Options struct {
 	// Protocol is the network's initial protocol version. Zero means the newest.
 	Protocol uint32
 	// Tune may change a node's configuration before it is written.
-	Tune func(*node.Config)
+	Tune func(*config.Config)
 	// Hosts are the addresses of the nodes, in order; nil means that all are on
 	// 127.0.0.1.
 	Hosts []string
@@ -127,7 +129,7 @@ func NewPlan(o Options) (*Plan, error) {
 		return nil, err
 	}
 	p := &Plan{Dir: dir, Network: "testnet", Profiles: map[string]string{}}
-	ca, err := node.NewAuthority(p.Network, o.Now)
+	ca, err := identity.NewAuthority(p.Network, o.Now)
 	if err != nil {
 		return nil, err
 	}

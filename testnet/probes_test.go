@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/config"
 )
 
 // An isolated node must fail /readyz, so that load balancers avoid it. It must still pass /livez,
@@ -18,7 +19,7 @@ func TestIsolatedNodeIsAliveButNotReady(t *testing.T) {
 	t.Parallel()
 	const probe = "127.0.0.1:7005"
 	var probeAddress atomic.Pointer[string] // a free port that replaces the configured one
-	n := startWithOptions(t, Options{Nodes: 3, Voters: 3, Tune: func(cfg *node.Config) {
+	n := startWithOptions(t, Options{Nodes: 3, Voters: 3, Tune: func(cfg *config.Config) {
 		shortElections(cfg)
 		if cfg.Name == "n3" {
 			cfg.Listen.Probe, cfg.Stale.MaxAge = probe, time.Second

@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -35,10 +36,10 @@ func TestRecoveryReadsLogAndAsksOtherNodes(t *testing.T) {
 	n.must(os.RemoveAll(state))
 	n.must(os.CopyFS(state, os.DirFS(older)))
 
-	configOf := func(name string) node.Config {
+	configOf := func(name string) config.Config {
 		planned, err := n.planned(name)
 		n.must(err)
-		cfg, err := node.LoadConfig(planned.Config)
+		cfg, err := config.Load(planned.Config)
 		n.must(err)
 		return cfg
 	}
@@ -89,7 +90,7 @@ func TestRecoveryFetchesNewerDataFromOtherNode(t *testing.T) {
 	}
 	planned, err := n.planned("n1")
 	n.must(err)
-	cfg, err := node.LoadConfig(planned.Config)
+	cfg, err := config.Load(planned.Config)
 	n.must(err)
 	_, err = backup.Seek(0, io.SeekStart)
 	n.must(err)
@@ -151,7 +152,7 @@ func TestUnconfirmedSizeDoesNotStopRecovery(t *testing.T) {
 	n.deleteData("n1")
 	planned, err := n.planned("n4")
 	n.must(err)
-	cfg, err := node.LoadConfig(planned.Config)
+	cfg, err := config.Load(planned.Config)
 	n.must(err)
 	if err := os.Remove(filepath.Join(cfg.Data, "cosigned")); !errors.Is(err, fs.ErrNotExist) {
 		n.must(err)
@@ -159,7 +160,7 @@ func TestUnconfirmedSizeDoesNotStopRecovery(t *testing.T) {
 	n.must(n.Start("n4"))
 	planned, err = n.planned("n1")
 	n.must(err)
-	cfg, err = node.LoadConfig(planned.Config)
+	cfg, err = config.Load(planned.Config)
 	n.must(err)
 	_, err = backup.Seek(0, io.SeekStart)
 	n.must(err)
@@ -193,7 +194,7 @@ func TestInterruptedRestoreCanBeRepeated(t *testing.T) {
 	n.must(n.Kill("n3"))
 	planned, err := n.planned("n3")
 	n.must(err)
-	cfg, err := node.LoadConfig(planned.Config)
+	cfg, err := config.Load(planned.Config)
 	n.must(err)
 	for _, name := range []string{"state", "raft"} {
 		n.must(os.RemoveAll(filepath.Join(cfg.Data, name)))
@@ -256,7 +257,7 @@ func TestLeftoverFilesAreRemovedBeforeFreeSpaceIsMeasured(t *testing.T) {
 	n.must(n.Stop())
 	planned, err := n.planned("n1")
 	n.must(err)
-	cfg, err := node.LoadConfig(planned.Config)
+	cfg, err := config.Load(planned.Config)
 	n.must(err)
 	var leftovers []string
 	for _, dir := range []string{"restoring", "state/images", "state/staging", "state/state-9"} {

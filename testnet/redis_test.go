@@ -14,7 +14,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -104,7 +104,7 @@ func TestRedisPortRefusesEndlessCommand(t *testing.T) {
 // that an address is not listed.
 func TestRedisPortOfIsolatedNodeReturnsError(t *testing.T) {
 	t.Parallel()
-	n := startWithOptions(t, Options{Nodes: 3, Voters: 3, Tune: func(c *node.Config) {
+	n := startWithOptions(t, Options{Nodes: 3, Voters: 3, Tune: func(c *config.Config) {
 		c.Stale.MaxAge = 2 * time.Second // a Redis command cannot set its own max_age
 	}})
 	n.report("member-1", "n2", risk.KindIP, "198.51.100.7")

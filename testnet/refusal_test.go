@@ -22,7 +22,8 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/internal/access/identity"
+	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -163,7 +164,7 @@ func TestRepeatedCommandIsAppliedOnce(t *testing.T) {
 
 func TestErrorOfBadCheckDoesNotContainIdentifier(t *testing.T) {
 	t.Parallel()
-	n := startWithOptions(t, Options{Nodes: 2, Voters: 1, Tune: func(cfg *node.Config) { cfg.Limits.SizeWait = 100 * time.Millisecond }})
+	n := startWithOptions(t, Options{Nodes: 2, Voters: 1, Tune: func(cfg *config.Config) { cfg.Limits.SizeWait = 100 * time.Millisecond }})
 	own := apiv1.NewChecksClient(n.conn(hubName, "n1"))
 	foreign := apiv1.NewChecksClient(n.conn("member-1", "n1"))
 	card := "4111111111111112"
@@ -277,11 +278,11 @@ func TestExceptionAppliesOnlyToItsInstitution(t *testing.T) {
 func TestConnectionWithoutCertificateOfNetworkIsRefused(t *testing.T) {
 	n := start(t, 1, 1)
 	planned := n.Plan.Nodes[0]
-	otherCA, err := node.NewAuthority("testnet", time.Now())
+	otherCA, err := identity.NewAuthority("testnet", time.Now())
 	if err != nil {
 		t.Fatal(err)
 	}
-	certPEM, keyPEM, err := otherCA.Issue(node.Identity{Network: "testnet", Institution: "hub", Role: "node", Name: "n1"}, nil, time.Now())
+	certPEM, keyPEM, err := otherCA.Issue(identity.Identity{Network: "testnet", Institution: "hub", Role: "node", Name: "n1"}, nil, time.Now())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -24,7 +24,7 @@ func (n *network) revokeCertificates(certs ...*x509.Certificate) {
 	hub := n.author(hubName)
 	hub.Keys = hub.Keys[:1]
 	for _, cert := range certs {
-		receipt, err := hub.Do(n.ctx, &risk.RevokeCertificate{Fingerprint: risk.Hash(node.FingerprintOf(cert)), Reason: "a test"}, nil, nil)
+		receipt, err := hub.Do(n.ctx, &risk.RevokeCertificate{Fingerprint: risk.Hash(identity.FingerprintOf(cert)), Reason: "a test"}, nil, nil)
 		if err != nil {
 			n.t.Fatal(err)
 		}
@@ -43,13 +43,13 @@ func TestRevokedCertificateIsRefusedAndItsConnectionsAreClosed(t *testing.T) {
 	var streams []apiv1.Checks_CheckStreamClient
 	var stolen []*caller
 	for _, nodeName := range []string{"n1", "n2"} {
-		for _, role := range []string{node.RoleMember, node.RoleNode} {
+		for _, role := range []string{identity.RoleMember, identity.RoleNode} {
 			stolen = append(stolen, n.caller(nodeName, role, "member-1", "n2"))
 		}
 	}
-	unrevoked := n.caller("n2", node.RoleMember, "member-1", "teller")
+	unrevoked := n.caller("n2", identity.RoleMember, "member-1", "teller")
 	for _, c := range append(stolen, unrevoked) {
-		if c.role != node.RoleMember {
+		if c.role != identity.RoleMember {
 			continue
 		}
 		stream, err := apiv1.NewChecksClient(c.conn).CheckStream(n.ctx)
@@ -79,7 +79,7 @@ func TestRevokedCertificateIsRefusedAndItsConnectionsAreClosed(t *testing.T) {
 	}
 	for _, c := range stolen {
 		endpoints := []string{"/risknet.v1.Registry/Network", "GET /livez"}
-		if c.role == node.RoleNode {
+		if c.role == identity.RoleNode {
 			endpoints = append(endpoints, "raft", "/risknet.v1.Peers/ReadIndex")
 		}
 		for _, endpoint := range endpoints {
@@ -95,7 +95,7 @@ func TestRevokedCertificateIsRefusedAndItsConnectionsAreClosed(t *testing.T) {
 	if err := errors.Join(n.Start("n2"), n.AwaitReady(n.ctx, "n2")); err != nil {
 		t.Fatal(err)
 	}
-	again := n.caller("n2", node.RoleMember, "member-1", "teller")
+	again := n.caller("n2", identity.RoleMember, "member-1", "teller")
 	if err := again.get("/livez"); err != nil {
 		t.Errorf("after a restart another certificate is refused: %v", err)
 	}
@@ -134,7 +134,7 @@ func TestNodeWithRevokedCertificateIsExcludedUntilItHasNewOne(t *testing.T) {
 	}
 	hub := n.author(hubName)
 	n.eventually("n1 or n2 is the leader", func() bool { return n.Leader() == "n1" || n.Leader() == "n2" })
-	if _, err := hub.Do(n.ctx, &risk.RevokeCertificate{Fingerprint: risk.Hash(node.FingerprintOf(cert)), Reason: "stolen"}, nil, nil); err != nil {
+	if _, err := hub.Do(n.ctx, &risk.RevokeCertificate{Fingerprint: risk.Hash(identity.FingerprintOf(cert)), Reason: "stolen"}, nil, nil); err != nil {
 		t.Fatal(err)
 	}
 	n.eventually("the cluster status shows n3 as down", func() bool { return n.roleOf("n3") == "down" })
@@ -145,7 +145,7 @@ func TestNodeWithRevokedCertificateIsExcludedUntilItHasNewOne(t *testing.T) {
 	if size := n.Node("n3").Head().Size; size >= n.Node("n1").Head().Size {
 		t.Errorf("n3 still receives updates: its ledger has %d entries", size)
 	}
-	certPEM, keyPEM, err := n.authority().Issue(node.Identity{Network: n.Plan.Network, Institution: planned.Institution, Role: node.RoleNode, Name: "n3"},
+	certPEM, keyPEM, err := n.authority().Issue(identity.Identity{Network: n.Plan.Network, Institution: planned.Institution, Role: identity.RoleNode, Name: "n3"},
 		[]string{"127.0.0.1", "localhost"}, time.Now())
 	err = errors.Join(err, os.WriteFile(filepath.Join(planned.Dir, "tls.key"), keyPEM, 0o600), os.WriteFile(filepath.Join(planned.Dir, "tls.pem"), certPEM, 0o600))
 	if err != nil {

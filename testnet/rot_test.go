@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -57,7 +57,7 @@ func (h *logWatcher) Write(line []byte) (int, error) {
 // gave itself up for them, nobody would be left who could rebuild it.
 func TestDamagedNodeKeepsItsVoteWhileItIsNeeded(t *testing.T) {
 	t.Parallel()
-	n := startWithOptions(t, Options{Nodes: 3, Voters: 3, Tune: func(c *node.Config) {
+	n := startWithOptions(t, Options{Nodes: 3, Voters: 3, Tune: func(c *config.Config) {
 		shortLog(c)
 		c.Disk.VerifyEvery = time.Second
 	}})

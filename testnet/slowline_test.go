@@ -20,8 +20,9 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/problem/readiness"
-	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/testnet"
 	"github.com/risknet/risknet/testnet/sim"
@@ -34,7 +35,7 @@ func TestNodeCatchesUpOverASlowLine(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			options := testnet.Options{Dir: t.TempDir(), Nodes: 2, Voters: 1}
 			if needsSnapshot {
-				options.Tune = func(c *node.Config) {
+				options.Tune = func(c *config.Config) {
 					c.Raft.TrailingLogs, c.Raft.SnapshotThreshold, c.Raft.SnapshotInterval = 1, 1, time.Second
 				}
 			}
@@ -157,11 +158,11 @@ func (n *fakeTimeNetwork) countCalls(institution, name, address string, calls *a
 func (n *fakeTimeNetwork) issueNodeCertificate(institution, name string) tls.Certificate {
 	cert, certErr := os.ReadFile(filepath.Join(n.plan.Dir, "ca.pem"))
 	key, keyErr := os.ReadFile(filepath.Join(n.plan.Dir, "ca.key"))
-	ca, err := node.LoadAuthority(cert, key)
+	ca, err := identity.LoadAuthority(cert, key)
 	if err := errors.Join(certErr, keyErr, err); err != nil {
 		n.t.Fatal(err)
 	}
-	id := node.Identity{Network: n.plan.Network, Institution: institution, Role: node.RoleNode, Name: name}
+	id := identity.Identity{Network: n.plan.Network, Institution: institution, Role: identity.RoleNode, Name: name}
 	cert, key, certErr = ca.Issue(id, []string{name, "127.0.0.1"}, time.Now())
 	pair, err := tls.X509KeyPair(cert, key)
 	if err := errors.Join(certErr, err); err != nil {

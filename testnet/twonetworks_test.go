@@ -13,14 +13,15 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/risk"
 )
 
-func (n *network) loadConfig(name string) node.Config {
+func (n *network) loadConfig(name string) config.Config {
 	n.t.Helper()
 	planned, err := n.planned(name)
 	n.must(err)
-	cfg, err := node.LoadConfig(planned.Config)
+	cfg, err := config.Load(planned.Config)
 	n.must(err)
 	return cfg
 }

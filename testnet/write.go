@@ -16,14 +16,17 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/config"
+	"github.com/risknet/risknet/node/serving"
 	"github.com/risknet/risknet/risk"
 )
 
 // planWriter writes a plan's files and makes them readable only by their owner.
 type planWriter struct {
 	plan         *Plan
-	ca           *node.Authority
+	ca           *identity.Authority
 	now          time.Time
 	names        map[string]string // see Options
 	tokenKey     [32]byte
@@ -68,7 +71,7 @@ func (w *planWriter) writeProfiles() error {
 			return err
 		}
 	}
-	spare, err := node.SigningKeyPEM(w.spareKey)
+	spare, err := identity.KeyPEM(w.spareKey)
 	if err != nil {
 		return err
 	}
@@ -116,13 +119,13 @@ func (w *planWriter) appendToOpeningsFile(inst *institution) error {
 
 func (w *planWriter) writeProfile(name string, inst *institution) error {
 	dir := filepath.Join(w.plan.Dir, "profiles", name)
-	cert, key, err := w.ca.Issue(node.Identity{Network: w.plan.Network, Institution: inst.name, Role: inst.role.String(), Name: inst.name}, nil, w.now)
+	cert, key, err := w.ca.Issue(identity.Identity{Network: w.plan.Network, Institution: inst.name, Role: inst.role.String(), Name: inst.name}, nil, w.now)
 	if err != nil {
 		return err
 	}
 	var keyFiles []string
 	for i, k := range inst.keys {
-		text, err := node.SigningKeyPEM(k)
+		text, err := identity.KeyPEM(k)
 		if err != nil {
 			return err
 		}
@@ -158,7 +161,7 @@ func (w *planWriter) writeProfile(name string, inst *institution) error {
 }
 
 func (w *planWriter) writeNodeKeys(n *PlannedNode) error {
-	id := node.Identity{Network: w.plan.Network, Institution: w.nameOf(n.Institution), Role: node.RoleNode, Name: n.Name}
+	id := identity.Identity{Network: w.plan.Network, Institution: w.nameOf(n.Institution), Role: identity.RoleNode, Name: n.Name}
 	host, _, err := net.SplitHostPort(n.API)
 	if err != nil {
 		return err
@@ -167,13 +170,13 @@ func (w *planWriter) writeNodeKeys(n *PlannedNode) error {
 	if err != nil {
 		return err
 	}
-	logPEM, err := node.SigningKeyPEM(w.logKeys[n.Name])
+	logPEM, err := identity.KeyPEM(w.logKeys[n.Name])
 	if err != nil {
 		return err
 	}
 	files := map[string][]byte{
 		"tls.pem": cert, "tls.key": key, "log.key": logPEM,
-		"token.keys": node.FormatTokenKeys([]node.TokenKey{{Epoch: 1, Secret: w.tokenKey}}),
+		"token.keys": node.FormatTokenKeys([]serving.TokenKey{{Epoch: 1, Secret: w.tokenKey}}),
 	}
 	for name, text := range files {
 		if err := writePrivateFile(filepath.Join(n.Dir, name), text); err != nil {
@@ -183,17 +186,17 @@ func (w *planWriter) writeNodeKeys(n *PlannedNode) error {
 	return nil
 }
 
-func (w *planWriter) writeNodeConfig(i int, tune func(*node.Config)) error {
+func (w *planWriter) writeNodeConfig(i int, tune func(*config.Config)) error {
 	n := &w.plan.Nodes[i]
-	cfg := node.DefaultConfig()
+	cfg := config.Default()
 	cfg.Name, cfg.ID, cfg.Network = n.Name, n.ID.String(), w.plan.ID.String()
 	cfg.Reporter = w.institutions[n.Institution].reporter.String()
 	cfg.Data, cfg.TokenKeys, cfg.LogKey = "data", "token.keys", "log.key"
 	cfg.FaultControl = "fault.sock"
 	cfg.Disk.Reserve = 256 << 20 // small, because several nodes with little data share a disk
-	cfg.Listen = node.ListenConfig{Raft: n.Raft, API: n.API, HTTP: n.HTTP, Redis: n.Redis}
+	cfg.Listen = config.Listen{Raft: n.Raft, API: n.API, HTTP: n.HTTP, Redis: n.Redis}
 	cfg.Redis.Plain = true
-	cfg.TLS = node.TLSConfig{CA: "../../ca.pem", Certificate: "tls.pem", Key: "tls.key"}
+	cfg.TLS = config.TLS{CA: "../../ca.pem", Certificate: "tls.pem", Key: "tls.key"}
 	for _, name := range w.order {
 		if w.homeNode(name) == n && name != n.Institution {
 			cfg.Serves = append(cfg.Serves, w.nameOf(name)+"="+w.institutions[name].reporter.String())

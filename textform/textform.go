@@ -1,7 +1,4 @@
 // Package textform recognises the encoding of a text, such as UTF-8, UTF-16 or GB 18030.
-//
-// This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
-// and the types that those three expose.
 package textform
 
 import (

@@ -20,7 +20,4 @@
 // Go. If an update changes a normal form, this counts as such a change.
 //
 // All functions can be used from any goroutine. They never block.
-//
-// This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
-// and the types that those three expose.
 package token

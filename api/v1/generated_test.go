@@ -29,13 +29,13 @@ func TestGeneratedCodeIsFresh(t *testing.T) {
 			t.Errorf("%s has changed since the code was generated: run go generate ./api/...", name)
 		}
 	}
-	for _, pattern := range []string{"*.proto", "*.pb.go"} {
+	for _, pattern := range []string{"../risknet/v1/*.proto", "*.pb.go"} {
 		files, err := filepath.Glob(pattern)
 		if err != nil || len(files) == 0 {
 			t.Fatalf("no %s here: %v", pattern, err)
 		}
 		for _, name := range files {
-			if !seen[name] {
+			if !seen[filepath.Base(name)] {
 				t.Errorf("%s is not in generated.sum: run go generate ./api/...", name)
 			}
 		}

@@ -1,7 +1,7 @@
 package apiv1_test
 
 import (
-	"errors"
+	"strings"
 	"testing"
 
 	"google.golang.org/protobuf/reflect/protoreflect"
@@ -13,12 +13,13 @@ import (
 // A program that imports this package may have its own v1/common.proto. If this package registered
 // the same file name, that program would panic at startup.
 func TestProtoFileNamesDoNotCollide(t *testing.T) {
-	for genericPath, file := range map[string]protoreflect.FileDescriptor{"v1/check.proto": apiv1.File_v1_check_proto, "v1/common.proto": apiv1.File_v1_common_proto, "v1/network.proto": apiv1.File_v1_network_proto} {
-		if _, err := protoregistry.GlobalFiles.FindFileByPath(genericPath); !errors.Is(err, protoregistry.NotFound) {
-			t.Errorf("%s is registered by this package: %v", genericPath, err)
+	protoregistry.GlobalFiles.RangeFilesByPackage("risknet.v1", func(file protoreflect.FileDescriptor) bool {
+		if !strings.HasPrefix(file.Path(), "risknet/") {
+			t.Errorf("%s is registered by this package", file.Path())
 		}
-		if file == nil || file.Path() != "risknet/"+genericPath {
-			t.Errorf("the descriptor of %s is %v", genericPath, file)
-		}
+		return true
+	})
+	if path := apiv1.File_risknet_v1_common_proto.Path(); path != "risknet/v1/common.proto" {
+		t.Errorf("common.proto is registered as %s", path)
 	}
 }

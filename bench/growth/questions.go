@@ -15,7 +15,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/consensus"
-	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/node/wire"
 )
 
@@ -85,7 +85,7 @@ func (q *questions) dial(address string) (*grpc.ClientConn, error) {
 // startAsking starts a follower's questions: about freshness, and about the leader that each of the
 // other voters follows.
 func (q *questions) startAsking(voterAPIs []string) error {
-	q.repeat(node.DefaultConfig().Stale.AskEvery, q.askFreshness)
+	q.repeat(config.Default().Stale.AskEvery, q.askFreshness)
 	q.repeat(leaderCheckInterval, q.askFreshness)
 	for _, address := range voterAPIs {
 		if address == q.address {

@@ -21,7 +21,7 @@ import (
 
 	"github.com/risknet/risknet/consensus"
 	"github.com/risknet/risknet/internal/sys/socketwait"
-	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/config"
 )
 
 func serverName(i int) string { return fmt.Sprintf("s%d", i) }
@@ -129,7 +129,7 @@ func (n peerName) SpeaksFor(server string) error {
 }
 
 // raftSettings are the default Raft settings of a node. The tests set longer timeouts.
-var raftSettings = node.DefaultConfig().Raft
+var raftSettings = config.Default().Raft
 
 // startServer starts server number i. Servers 0 to 2 are the voters. leaderAPI is empty for the leader.
 func startServer(dir string, i int, leaderAPI string) (*server, error) {

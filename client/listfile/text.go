@@ -1,8 +1,5 @@
 // Package listfile reads blacklists and payments from files. It detects the encoding and layout of
 // text files and spreadsheets, and returns their rows in a normalised form.
-//
-// This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
-// and the types that those three expose.
 package listfile
 
 import (

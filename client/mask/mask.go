@@ -1,8 +1,5 @@
 // Package mask finds and masks personal numbers in free text: identity, card, account and phone
 // numbers, and e-mail addresses. It uses package token to validate the numbers.
-//
-// This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
-// and the types that those three expose.
 package mask
 
 import (

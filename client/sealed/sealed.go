@@ -8,9 +8,6 @@
 //	u8 version=1 | 5 wraps { 80 } | nonce 12 | AES-256-GCM of { u32 length | text | zeros }
 //
 // The text is padded to a multiple of 1 KiB to hide its exact length.
-//
-// This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
-// and the types that those three expose.
 package sealed
 
 import (

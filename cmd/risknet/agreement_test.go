@@ -21,6 +21,7 @@ import (
 	"github.com/risknet/risknet/internal/testkit/await"
 	"github.com/risknet/risknet/internal/testkit/quicktests"
 	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules/industry"
 	"github.com/risknet/risknet/testnet"
@@ -104,7 +105,7 @@ func startReportingNetwork(t *testing.T) *reportingNetwork {
 	t.Setenv("GOMEMLIMIT", "off")
 	options := testnet.Options{
 		Dir: quicktests.Dir(t), Nodes: 1 + agreementInstitutions, Voters: 1, Rules: industry.Source, Now: time.Now(),
-		Tune: func(c *node.Config) {
+		Tune: func(c *config.Config) {
 			c.Stale.MaxAge = 7 * 24 * time.Hour // a clock jump ages the data
 			c.Stale.AskEvery = 2 * time.Second
 		},

@@ -21,7 +21,7 @@ import (
 	"github.com/risknet/risknet/internal/desk/desktest"
 	"github.com/risknet/risknet/internal/payment/scorecard"
 	"github.com/risknet/risknet/internal/testkit/await"
-	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/testnet"
 )
 
@@ -116,7 +116,7 @@ func startBookedAcquirer(t *testing.T) *bookedAcquirer {
 	a.Network, err = testnet.NewLocal(t.Context(), testnet.Options{
 		Dir: t.TempDir(), Nodes: 3, Voters: 1, Institutions: []string{"hub", "member-1", "member-1"},
 		Rules: fmt.Appendf(nil, quietHubRules, noon), Now: time.Now(),
-		Tune: func(c *node.Config) { c.Dynamics.Subjects = node.DefaultConfig().Dynamics.Subjects },
+		Tune: func(c *config.Config) { c.Dynamics.Subjects = config.Default().Dynamics.Subjects },
 	}, slog.New(slog.DiscardHandler))
 	a.Must(err)
 	t.Cleanup(func() { a.Must(a.Network.Stop()) })

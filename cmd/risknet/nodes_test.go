@@ -16,7 +16,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"github.com/risknet/risknet/internal/testkit/await"
-	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules/industry"
 	"github.com/risknet/risknet/testnet"
@@ -72,7 +72,7 @@ func parseNetworkFlags(ts *testscript.TestScript, args []string) testnet.Options
 }
 
 // keepDefaultLimits takes back the long waits of [testnet.NewLocal], since scripts let some of them expire.
-func keepDefaultLimits(cfg *node.Config) { cfg.Limits = node.DefaultConfig().Limits }
+func keepDefaultLimits(cfg *config.Config) { cfg.Limits = config.Default().Limits }
 
 func (n *scriptNodes) start(ts *testscript.TestScript, o testnet.Options) {
 	ctx, cancel := context.WithTimeout(context.Background(), await.Patience)

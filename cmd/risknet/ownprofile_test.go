@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/cmd/risknet/internal/keys"
-	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/internal/access/identity"
 )
 
 // issueOldCertificate implements the command `issued DAYS OUT` for the test scripts in
@@ -17,7 +17,7 @@ import (
 func issueOldCertificate() {
 	days, err := strconv.Atoi(os.Args[1])
 	o := keys.IssueOptions{CA: "net/ca.pem", CAKey: "net/ca.key", Out: os.Args[2],
-		Identity: node.Identity{Role: node.RoleMember, Institution: "member-1", Name: "member-1"}}
+		Identity: identity.Identity{Role: identity.RoleMember, Institution: "member-1", Name: "member-1"}}
 	if err == nil {
 		_, err = o.Issue(&cobra.Command{}, time.Now().AddDate(0, 0, -days))
 	}

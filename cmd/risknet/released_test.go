@@ -21,6 +21,7 @@ import (
 	"github.com/risknet/risknet/internal/desk"
 	"github.com/risknet/risknet/internal/desk/signin"
 	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/config"
 )
 
 // releasedFiles returns the contents of the named file for every release, keyed by path. Each
@@ -149,7 +150,7 @@ func findIncompatibilities(root *cobra.Command, released []string) (problems []s
 		cmd, rest, err := root.Find(strings.Fields(path)[1:])
 		if err != nil || len(rest) > 0 {
 			missingPath = path
-			problems = append(problems, path+" is gone, but scripts call it: keep the name as an alias, or keep the command and mark it Hidden or Deprecated")
+			problems = append(problems, path+" is gone, but scripts call it: keep the name as an alias")
 			continue
 		}
 		if !isFlag {
@@ -176,7 +177,7 @@ func findIncompatibilities(root *cobra.Command, released []string) (problems []s
 // description "NAME [-SHORTHAND] TYPE [required]".
 func flagIncompatibility(f *pflag.Flag, words []string) string {
 	if f == nil {
-		return "is gone and scripts use it: keep it beside its successor, with MarkDeprecated or MarkHidden"
+		return "is gone and scripts use it: keep it beside its successor"
 	}
 	shorthand, typeName := "", words[1]
 	if strings.HasPrefix(typeName, "-") {
@@ -193,7 +194,7 @@ func flagIncompatibility(f *pflag.Flag, words []string) string {
 
 // configLoaders maps each file of settings to the function that reads it.
 var configLoaders = map[string]func(path string) (any, error){
-	"node.yaml":    func(path string) (any, error) { return node.LoadConfig(path) },
+	"node.yaml":    func(path string) (any, error) { return config.Load(path) },
 	"profile.yaml": func(path string) (any, error) { return client.LoadProfile(path) },
 	"desk.yaml":    func(path string) (any, error) { return desk.LoadConfig(path) },
 }
@@ -230,16 +231,14 @@ func TestReleasedSettingsCanComeFromTheEnvironment(t *testing.T) {
 			}
 			t.Setenv("RISKNET_NODE_"+strings.ToUpper(strings.ReplaceAll(key, ".", "_")), fmt.Sprint(value))
 		}
-		if _, err := node.LoadConfig(path); err != nil {
+		if _, err := config.Load(path); err != nil {
 			t.Errorf("%v; the settings of %s must still work", err, releasedPath)
 		}
 	}
 }
 
 func TestReleasedNamesStillExist(t *testing.T) {
-	names := publicNames(t)
-	names["json.txt"] = append(names["json.txt"], "inputs", "ledger_root") // fields of a private cache of v0.7.0, never printed
-	for file, current := range names {
+	for file, current := range publicNames(t) {
 		for path, text := range releasedFiles(t, file) {
 			for _, line := range splitLines(text) {
 				if !slices.Contains(current, line) {
@@ -326,7 +325,7 @@ func TestFreeze(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	configs := map[string]any{"node.yaml": node.DefaultConfig(), "profile.yaml": client.Profile{}, "desk.yaml": desk.DefaultConfig()}
+	configs := map[string]any{"node.yaml": config.Default(), "profile.yaml": client.Profile{}, "desk.yaml": desk.DefaultConfig()}
 	for name, config := range configs {
 		settings := yamlFile{}
 		setNonDefaults(t, settings, "", reflect.ValueOf(config))

@@ -14,7 +14,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/replay"
+	"github.com/risknet/risknet/internal/backtest/simulation"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -56,9 +56,9 @@ func (n fakeHubNode) KeepDays(_ context.Context, days []*apiv1.ClosedDay) error 
 // Ten institutions report daily totals for a simulated month of at least a million payments. Their
 // files include duplicate and declined payments.
 func TestHubMonthReportSumsAllMembers(t *testing.T) {
-	simulation := replay.DefaultWorld()
-	simulation.Customers, simulation.Terminals, simulation.Days, simulation.Start, simulation.Radius = 18_000, 400, 31, time.Date(2026, 12, 1, 0, 0, 0, 0, time.Local), 30
-	payments := simulation.Generate()
+	world := simulation.DefaultWorld()
+	world.Customers, world.Terminals, world.Days, world.Start, world.Radius = 18_000, 400, 31, time.Date(2026, 12, 1, 0, 0, 0, 0, time.Local), 30
+	payments := world.Generate()
 	if len(payments) < 1_000_000 {
 		t.Fatalf("got %d payments, want at least a million", len(payments))
 	}

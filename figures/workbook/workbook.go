@@ -1,8 +1,5 @@
 // Package workbook writes a monthly report as an .xlsx workbook, with one sheet per table. It is
 // separate from package figures so that nodes and clients need not link the spreadsheet library.
-//
-// This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
-// and the types that those three expose.
 package workbook
 
 import (

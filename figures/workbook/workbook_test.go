@@ -17,7 +17,7 @@ func TestWriteCellsAndCharts(t *testing.T) {
 	const formula = `=HYPERLINK("x")`
 	newFigure := func(rail, scene, wallet string, amount int64) figures.Figure {
 		// Words holds the dimensions by which payments are grouped.
-		return figures.Figure{Words: figures.Dimensions{Rail: rail, Channel: "app", Scene: scene, Currency: "CNY", Wallet: wallet}, Count: 1500, Amount: amount}
+		return figures.Figure{Dimensions: figures.Dimensions{Rail: rail, Channel: "app", Scene: scene, Currency: "CNY", Wallet: wallet}, Count: 1500, Amount: amount}
 	}
 	var days []figures.Day
 	for _, institution := range []string{"a", formula} {

@@ -28,7 +28,7 @@ func TestAnInstitutionIsMoved(t *testing.T) {
 	must(t, err)
 	acme := usecase.AdmissionCandidate{Reporter: reporter, NamesFile: filepath.Join(t.TempDir(), "openings.txt")}
 	opening := client.CommitmentOpening{Reporter: reporter, Salt: application.Salt}
-	must(t, client.AddOpening(acme.NamesFile, client.NamedCommitmentOpening{Opening: opening, Name: "acme"}))
+	must(t, client.AddOpening(acme.NamesFile, client.NamedCommitmentOpening{CommitmentOpening: opening, Name: "acme"}))
 
 	for _, c := range []struct { // each case begins where the one before has ended
 		name, comment string

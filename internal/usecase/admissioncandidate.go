@@ -81,7 +81,7 @@ func (c AdmissionCandidate) FindNode(ctx context.Context, hub admissionHub) (*ap
 			return nil, err
 		}
 	}
-	return hub.ItsNode(ctx, opening.Opening, name)
+	return hub.ItsNode(ctx, opening.CommitmentOpening, name)
 }
 
 // chooseNode prefers a node that is up, and has the hub's ledger.

@@ -15,6 +15,7 @@ import (
 	"github.com/risknet/risknet/internal/testkit/await"
 	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/testnet"
 )
 
@@ -33,7 +34,7 @@ func startRegulars(t *testing.T) *regulars {
 	t.Cleanup(func() { must(t, wallclock.Follow(emptyDir)) })
 	r.node = startNetwork(t, 1, func(o *testnet.Options) {
 		o.Environment = func(string) node.Environment { return node.Environment{Now: wallclock.Now} }
-		o.Tune = func(c *node.Config) { c.Stale.MaxAge = 7 * 24 * time.Hour }
+		o.Tune = func(c *config.Config) { c.Stale.MaxAge = 7 * 24 * time.Hour }
 	}).connect("hub")
 	return r
 }

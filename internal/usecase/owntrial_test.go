@@ -16,6 +16,7 @@ import (
 	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/internal/testkit/await"
 	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/testnet"
 )
 
@@ -67,7 +68,7 @@ func startSeededDay(t *testing.T) *seededDay {
 		o.Rules = []byte("name: none\non_error: {pre: step_up, in: step_up, post: observe}\nrules:\n" +
 			"  - {id: huge, phase: [in], when: payment.amount > 99999999, advice: observe, reason: {en: x, zh: x}}\n")
 		o.Environment = func(string) node.Environment { return node.Environment{Now: now} }
-		o.Tune = func(c *node.Config) { c.Stale.MaxAge = 100 * time.Hour }
+		o.Tune = func(c *config.Config) { c.Stale.MaxAge = 100 * time.Hour }
 	})
 	for i, name := range []string{"n2", "n3"} {
 		c, err := d.Client("member-1", name)

@@ -12,7 +12,7 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/usecase"
-	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/testnet"
 )
@@ -48,7 +48,7 @@ func (n nodeWithProtocol) Network(ctx context.Context) (*apiv1.NetworkResponse, 
 
 func TestUndo(t *testing.T) {
 	n := startNetwork(t, 2, func(options *testnet.Options) {
-		options.Tune = func(c *node.Config) { c.Limits.SizeWait = 200 * time.Millisecond } // for a range beyond the ledger
+		options.Tune = func(c *config.Config) { c.Limits.SizeWait = 200 * time.Millisecond } // for a range beyond the ledger
 	})
 	hub, member := n.connect("hub"), n.connect("member-1")
 	wrong := n.listRows(member, "wrong", merchantRows("0102/W1", "0102/W2", "0102/W3")...)

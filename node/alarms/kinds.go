@@ -5,9 +5,6 @@
 //   - log.go: records when each kind of alarm was last logged
 //   - metric.go: exports the alarms to Prometheus
 //   - lastalarms.go: remembers the last alarms of unreachable nodes
-//
-// This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
-// and the types that those three expose.
 package alarms
 
 import (

@@ -11,9 +11,6 @@
 //	lateranswers.go  finds payments that were checked again later
 //	peerpayments.go  finds the payments of outcomes at the other nodes
 //	outcomes.go      records outcomes at all nodes
-//
-// This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
-// and the types that those three expose.
 package answers
 
 import (

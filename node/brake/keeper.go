@@ -12,9 +12,6 @@
 //
 // The separate package risknet/brake decides when a rule stops too many payments. Package check
 // evaluates the braked rules.
-//
-// This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
-// and the types that those three expose.
 package brake
 
 import (

@@ -6,9 +6,6 @@
 //   - keeper.go: serves the RPCs
 //   - exchange.go: replicates days to the institution's other nodes and to the hub
 //   - files.go: stores days on disk
-//
-// This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
-// and the types that those three expose.
 package closeddays
 
 import (

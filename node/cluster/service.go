@@ -5,9 +5,6 @@
 //   - warnings.go: lists pending administrative tasks
 //   - backup.go: streams a backup
 //   - lastbackup.go: tracks the time of the last verified backup
-//
-// This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
-// and the types that those three expose.
 package cluster
 
 import (

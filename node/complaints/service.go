@@ -2,9 +2,6 @@
 //
 //   - service.go: reads complaints from the replicated state
 //   - hubrequests.go: forwards new complaints to the hub, which operates the network
-//
-// This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
-// and the types that those three expose.
 package complaints
 
 import (

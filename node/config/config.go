@@ -1,8 +1,5 @@
 // Package config reads and validates a node's configuration file. The user manual is generated from
 // the comments on the settings.
-//
-// This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
-// and the types that those three expose.
 package config
 
 import (

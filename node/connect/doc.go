@@ -4,7 +4,4 @@
 //
 // Calls go through the same handler, codec and interceptors as gRPC calls. Unknown fields are
 // rejected.
-//
-// This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
-// and the types that those three expose.
 package connect

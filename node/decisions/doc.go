@@ -35,7 +35,4 @@
 //	advised.go            reads answers stricter than allow, to re-check them after a rule change
 //	questions.go          records the hub's questions
 //	merge.go              merges the result pages of several nodes
-//
-// This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
-// and the types that those three expose.
 package decisions

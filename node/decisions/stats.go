@@ -13,11 +13,6 @@ type Stats struct {
 	Advised StoredAge // answers stricter than "allow"
 	LeftOut uint64    // "allow" answers that were not stored
 	Lost    uint64    // stricter answers and outcomes that were not stored
-
-	// Reach is the age of the oldest answer that is stricter than "allow".
-	//
-	// Deprecated: Use Advised.Current, which has the same value.
-	Reach time.Duration
 }
 
 // StoredAge describes how far back a log reaches.
@@ -43,7 +38,6 @@ func (r *Recorder) Stats(now time.Time) Stats {
 	s.Lost = advised.Lost + outcomes.Lost
 	s.LeftOut += allowed.Lost
 	s.Allowed, s.Advised = storedAge(&allowed, r.logs.keepAllowed, now), storedAge(&advised, r.logs.keep, now)
-	s.Reach = s.Advised.Current
 	return s
 }
 

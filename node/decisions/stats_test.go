@@ -59,7 +59,7 @@ func TestAgeIsReportedPerLog(t *testing.T) {
 	stats := recorder.Stats(time.UnixMilli(node.now))
 	// Advised describes the answers stricter than "allow". Current is the oldest answer's age now, and
 	// Expected is its eventual age at this load. Reach is a deprecated copy of Advised.Current.
-	if stats.Reach != stats.Advised.Current || stats.Advised.Current != 31*time.Hour || stats.Advised.Expected != 180*24*time.Hour {
+	if stats.Advised.Current != 31*time.Hour || stats.Advised.Expected != 180*24*time.Hour {
 		t.Errorf("stricter answers: got unexpected age %+v", stats.Advised)
 	}
 	if stats.Allowed.Current > 13*time.Hour || stats.Allowed.Expected < stats.Allowed.Current*3/4 || stats.Allowed.Expected > stats.Allowed.Current {

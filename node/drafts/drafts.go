@@ -4,9 +4,6 @@
 //
 // Drafts are replicated among the hub's nodes as opaque bytes. Each signer decodes and reviews a
 // draft on their own machine.
-//
-// This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
-// and the types that those three expose.
 package drafts
 
 import (

@@ -1,9 +1,6 @@
 // Package env provides the configuration and connections that a node passes to each of its
 // features. A feature is a subpackage of node. It receives an [Env] and its specific dependencies,
 // never the node itself, so it can be tested without a node.
-//
-// This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
-// and the types that those three expose.
 package env
 
 import (

@@ -14,9 +14,6 @@
 //   - conflicts.go: finds steps of different nodes that cannot both count
 //   - confirmations.go: at the buyer's institution, confirms deliveries and sends the confirmations
 //   - incoming.go: at the acquirer, serves calls from buyers' institutions
-//
-// This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
-// and the types that those three expose.
 package escrows
 
 import (

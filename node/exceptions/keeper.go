@@ -14,9 +14,6 @@
 //
 // Identity checks are stored the same way, in a separate set. See identitychecks.go,
 // attestations.go and verifiedpayments.go.
-//
-// This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
-// and the types that those three expose.
 package exceptions
 
 import (
@@ -25,11 +22,9 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"sync/atomic"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
-	"github.com/risknet/risknet/internal/problem/alarmkind"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/internal/endings"
 	"github.com/risknet/risknet/risk"
@@ -46,8 +41,6 @@ type Keeper struct {
 	*replicatedSet
 	state   State
 	orphans orphanedExceptions
-
-	fetches, answeredFetches atomic.Int64 // since the start
 }
 
 // New loads the exceptions from the node's data directory. A damaged file is an error, because
@@ -133,20 +126,6 @@ func (k *Keeper) readLegacyOverrides() ([]check.ExceptionChange, error) {
 			Advice: advice, Expires: o.Expires, Comment: o.Comment, Keep: o.Expires}} // Keep: when the record may be deleted
 	}
 	return changes, nil
-}
-
-var errMayBeOutdated = alarmkind.ExceptionsOld.Errorf("the own exceptions may be old: none of this institution's other nodes has responded since startup; start another node")
-
-// OutdatedAlarm returns an error if none of the institution's other nodes has responded since
-// startup, because the exceptions may then be out of date. It returns nil if there are no other
-// nodes.
-//
-// Deprecated: A node's status also reports other nodes that fall silent later.
-func (k *Keeper) OutdatedAlarm() error {
-	if k.fetches.Load() > 0 && k.answeredFetches.Load() == 0 {
-		return errMayBeOutdated
-	}
-	return nil
 }
 
 // KeyRotationAlarm returns an error if a rotation of the token key has made some exceptions

@@ -147,12 +147,7 @@ func (k *Keeper) fetch(ctx context.Context, peer *risk.NodeRecord) error {
 	}
 	_, sums := k.currentWithSums()
 	stream, err := apiv1.NewPeersClient(conn).Exceptions(ctx, &apiv1.ExceptionsRequest{Sums: sums})
-	err = siblings.MergeAll(stream, err, k.merge)
-	if !siblings.IsNoAnswer(err) {
-		k.answeredFetches.Add(1)
-	}
-	k.fetches.Add(1)
-	return err
+	return siblings.MergeAll(stream, err, k.merge)
 }
 
 func (s *replicatedSet) merge(part *apiv1.ExceptionsPart) error {

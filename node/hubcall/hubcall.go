@@ -4,9 +4,6 @@
 // A call is signed with one of the hub's keys. The signature also covers a domain string that is
 // specific to the kind of call, so it cannot be replayed as another kind of call or as a ledger
 // command.
-//
-// This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
-// and the types that those three expose.
 package hubcall
 
 import (

@@ -1,9 +1,6 @@
 // Package importrun detects bulk imports in the ledger. An import is a series of commands with
 // which one institution, the reporter, creates or revises listings. Older programs
 // do not mark the end of an import, so the end is inferred from the gaps between commands.
-//
-// This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
-// and the types that those three expose.
 package importrun
 
 import (

@@ -4,9 +4,6 @@
 //
 //   - imports.go: searches the journals of past checks on all of the institution's nodes
 //   - shares.go: compares an import with earlier imports of the same list
-//
-// This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
-// and the types that those three expose.
 package imports
 
 import (

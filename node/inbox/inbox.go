@@ -28,9 +28,6 @@
 // The entries are replicated to all nodes of the institution through a [shared.Set]. Only the
 // cursors differ between nodes. Each node independently derives the entries that result from ledger
 // commands.
-//
-// This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
-// and the types that those three expose.
 package inbox
 
 import (

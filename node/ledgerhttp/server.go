@@ -2,9 +2,6 @@
 //
 //   - server.go: serves the ledger and the replicated state over HTTP
 //   - backfill.go: fetches older ledger entries after a restore from a snapshot
-//
-// This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
-// and the types that those three expose.
 package ledgerhttp
 
 import (

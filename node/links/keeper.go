@@ -11,9 +11,6 @@
 //   - delivery.go: passes answers to the hub
 //   - requests.go: handles the answers at the hub
 //   - service.go: the public API
-//
-// This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
-// and the types that those three expose.
 package links
 
 import (

@@ -14,9 +14,6 @@
 //   - stopped.go: re-evaluates stopped payments after a rule change
 //   - paid.go: finds the subjects of earlier payments
 //   - alerts.go: streams alerts to the institution
-//
-// This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
-// and the types that those three expose.
 package lookback
 
 import (

@@ -6,7 +6,4 @@
 // Each change gets a sequence number, called a cursor. A hold or warning carries the cursor of its last change,
 // including changes caused by a deadline. So a reader that resumes after its last cursor misses nothing. The file
 // contains apiv1.MessageRecord values in the format of package recordfile.
-//
-// This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
-// and the types that those three expose.
 package messages

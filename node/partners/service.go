@@ -22,9 +22,6 @@
 // - cursor.go: converts cursors for API clients
 // - entries.go: creates inbox entries for holds and warnings that need staff attention
 // - groupentries.go: the entries for groups of holds, and for holds that end soon
-//
-// This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
-// and the types that those three expose.
 package partners
 
 import (

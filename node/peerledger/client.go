@@ -3,9 +3,6 @@
 //
 //   - client.go: fetches a node's signed checkpoint and compares its ledger with ours
 //   - knownledger.go: reads a ledger whose size and root are already trusted
-//
-// This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
-// and the types that those three expose.
 package peerledger
 
 import (

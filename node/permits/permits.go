@@ -1,8 +1,5 @@
 // Package permits serves queries about permits. A permit allows an acquirer to offer a product,
 // such as in-app payment, to its merchants.
-//
-// This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
-// and the types that those three expose.
 package permits
 
 import (

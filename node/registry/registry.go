@@ -1,8 +1,5 @@
 // Package registry serves read-only queries on the replicated state: the network and its
 // institutions, blacklist listings, rule sets, the policy and protected subjects.
-//
-// This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
-// and the types that those three expose.
 package registry
 
 import (

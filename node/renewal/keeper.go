@@ -2,9 +2,6 @@
 //
 //   - keeper.go: reloads changed files, and warns before the certificate expires
 //   - peerchecks.go: detects peers that reject the new certificates
-//
-// This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
-// and the types that those three expose.
 package renewal
 
 import (
@@ -72,18 +69,18 @@ func (r *reloader) reload(k *Keeper) (changed bool) {
 	changed, err := k.creds.Reload()
 	switch {
 	case changed:
-		identity.SetReloadError(k.creds, nil)
+		k.creds.SetReloadError(nil)
 		k.Log.Info("reloaded the certificate files", "serial", k.creds.Leaf().SerialNumber.Text(16), "expires", k.creds.Expires())
 		*r = reloader{}
 	case err == nil:
-		identity.SetReloadError(k.creds, k.creds.CheckIssuer())
+		k.creds.SetReloadError(k.creds.CheckIssuer())
 		*r = reloader{}
 	case err.Error() != r.lastError:
 		*r = reloader{lastError: err.Error()}
 	case !r.isReported:
 		r.isReported = true
 		alarm := alarmkind.CertificateUnusable.Errorf("the certificate files were changed and cannot be used; the old certificate stays in use until this node restarts: %w", err)
-		identity.SetReloadError(k.creds, alarm)
+		k.creds.SetReloadError(alarm)
 		k.Log.Error("alarm", "error", alarm)
 	}
 	return changed

@@ -55,24 +55,13 @@ func TestUnusableFilesAreReportedOnce(t *testing.T) {
 	if k.creds.ReloadError.Load() == nil {
 		t.Error("ReloadError is not set")
 	}
-	wantSameErrorUnderOldName(t, k.creds)
 	renew()
 	certReloader.reload(k)
 	if alarm := k.creds.ReloadError.Load(); alarm != nil {
 		t.Errorf("got ReloadError %v after the repair, want nil", *alarm)
 	}
-	wantSameErrorUnderOldName(t, k.creds)
 	if !strings.Contains(log.String(), "reloaded the certificate files") {
 		t.Errorf("repaired files are not in use:\n%s", log)
-	}
-}
-
-// wantSameErrorUnderOldName fails unless programs written for v0.2.0 see the value of ReloadError.
-func wantSameErrorUnderOldName(t *testing.T, creds *identity.Credentials) {
-	t.Helper()
-	got := creds.Unusable.Load() //nolint:staticcheck // the deprecated name is under test
-	if want := creds.ReloadError.Load(); got != want {
-		t.Errorf("Unusable is %v, but ReloadError is %v", got, want)
 	}
 }
 

@@ -6,7 +6,4 @@
 // A [Service] accesses the rest of the node only through its [Config]. [Keys] holds the token keys,
 // and [AnswerUsage] says how the institution may use answers. Both contain copies of replicated data,
 // which the node keeps up to date.
-//
-// This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
-// and the types that those three expose.
 package serving

@@ -1,9 +1,6 @@
 // Package statemachine adapts package store to package consensus, so that neither imports the other.
 // It applies Raft log entries to the store, and sends and receives snapshots. Both packages use the
 // term "image" for a snapshot.
-//
-// This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
-// and the types that those three expose.
 package statemachine
 
 import (

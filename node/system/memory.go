@@ -1,7 +1,4 @@
 // Package system reports how much memory and disk space a node can use.
-//
-// This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
-// and the types that those three expose.
 package system
 
 import (

@@ -29,7 +29,4 @@
 //   - stages.go: handles rule sets that are being rolled out in stages
 //   - tally.go: merges the results of several nodes
 //   - anonymizer.go: anonymizes results for other institutions
-//
-// This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
-// and the types that those three expose.
 package trials

@@ -12,9 +12,6 @@
 //
 // A node can also serve institutions that run no node themselves. Their payments are counted
 // separately and never create inbox entries.
-//
-// This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
-// and the types that those three expose.
 package usual
 
 import (

@@ -30,9 +30,6 @@
 // newer release, or is dated in the future. All counts are timestamped, so restoring an old backup
 // cannot add payments to a rule's current window.
 //
-// This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
-// and the types that those three expose.
-//
 // # Files
 //
 // A file NUMBER.velocity consists of blocks aligned to 4,096 bytes, so that reading can resume

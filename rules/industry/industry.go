@@ -3,9 +3,6 @@
 //
 // Listings have their own advice, which applies without any rule. The rules make it stricter if the
 // payment makes a listing more serious. They also recognise suspicious payments without listings.
-//
-// This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
-// and the types that those three expose.
 package industry
 
 import (

@@ -4,9 +4,6 @@
 // machine with few cores, the goroutine that applies entries then gets a tenth of the CPU, and the
 // node falls seconds behind the leader. A [Gate] pauses the compacting goroutines while that
 // happens. It has no effect on a machine that applies entries quickly.
-//
-// This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
-// and the types that those three expose.
 package compactiongate
 
 import (

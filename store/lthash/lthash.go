@@ -2,9 +2,6 @@
 // updated without reading the other records. There are two hashes. [Lanes] is a cryptographic hash.
 // Its digest is part of the ledger, so all replicas must agree on it. [Multiset] is a cheaper hash
 // for use within a single process.
-//
-// This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
-// and the types that those three expose.
 package lthash
 
 import (

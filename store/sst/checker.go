@@ -1,8 +1,5 @@
 // Package sst reads and writes badger's table files. It verifies parts of a table that badger does
 // not verify, and it writes tables faster than badger does.
-//
-// This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
-// and the types that those three expose.
 package sst
 
 import (

@@ -6,7 +6,4 @@
 // A bug is a few words of a source file and what they become. The file itself is
 // not touched: the compiler is given another in its place. A bug whose words are
 // not found fails the test, because the code has moved on and the bug must follow.
-//
-// This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
-// and the types that those three expose.
 package bugs

@@ -14,6 +14,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -25,7 +26,7 @@ const (
 	deletingWaits = "Deleting old data waits"
 )
 
-var clockOptions = networkOptions{nodes: 3, voters: 3, tune: func(c *node.Config) {
+var clockOptions = networkOptions{nodes: 3, voters: 3, tune: func(c *config.Config) {
 	c.Decisions.Keep, c.Decisions.KeepAllowed, c.Journal.Keep = ownRecordsKeep, ownRecordsKeep, ownRecordsKeep
 }}
 

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/config"
 )
 
 // ownDataNode is the node of ownDataProfile's institution. It has no other node that could restore
@@ -50,7 +50,7 @@ func (r *rig) writeOwnData(address string) error {
 const ownDataAttempts = 10
 
 // withFewCounters lets a node write all of its velocity counters in its first save.
-func withFewCounters(c *node.Config) {
+func withFewCounters(c *config.Config) {
 	c.Dynamics.Subjects, c.Dynamics.Payments, c.Dynamics.Habits = 128, 512, 128
 }
 

@@ -14,7 +14,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/config"
 )
 
 // canMount says why this machine cannot mount a file as a disk.
@@ -61,7 +61,7 @@ func onSmallDisk(_ context.Context, r *rig, s *networkOptions) (func(), error) {
 	if err != nil {
 		return nil, err
 	}
-	s.tune = func(c *node.Config) {
+	s.tune = func(c *config.Config) {
 		if c.Name == smallDiskNode {
 			c.Data = filepath.Join(r.dir, "disk", fmt.Sprintf("data-%d", r.run))
 			c.Disk.Reserve = smallReserve << 20

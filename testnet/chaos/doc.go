@@ -30,7 +30,4 @@
 // Without the "chaos" tag, the package contains only code that starts no processes and has its own
 // unit tests. [Witness] compares the acknowledgements that clients received with the answers of the
 // nodes. [Linearizable] verifies a history of reads and writes. [Page] renders the results.
-//
-// This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
-// and the types that those three expose.
 package chaos

@@ -20,7 +20,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules/industry"
 	"github.com/risknet/risknet/testnet"
@@ -66,7 +66,7 @@ type networkOptions struct {
 	nodes, voters int
 	protocol      uint32        // initial protocol version; zero means the newest
 	writePause    time.Duration // between a writer's commands; zero means writerPause
-	tune          func(*node.Config)
+	tune          func(*config.Config)
 	hosts         []string
 	prepare       func(node string, cmd *exec.Cmd)
 
@@ -76,11 +76,11 @@ type networkOptions struct {
 
 // startNetwork starts the nodes, and a status poller for each of them.
 func startNetwork(ctx context.Context, program, dir string, opts networkOptions) (*network, error) {
-	stale := node.DefaultConfig().Stale
+	stale := config.Default().Stale
 	if !opts.hasDefaultMaxAge {
 		stale.MaxAge = staleAfter
 	}
-	tune := func(c *node.Config) {
+	tune := func(c *config.Config) {
 		c.Stale.MaxAge = stale.MaxAge
 		if opts.tune != nil {
 			opts.tune(c)

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/config"
 )
 
 // recoverOldBackup deletes the data of all voters, and then recovers the network from an old
@@ -82,7 +82,7 @@ func (r *rig) loseVoters(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		cfg, err := node.LoadConfig(p.Config)
+		cfg, err := config.Load(p.Config)
 		if err != nil {
 			return err
 		}

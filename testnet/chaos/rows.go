@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/config"
 )
 
 // rows returns one row for each kind of fault, in the order of the results page.
@@ -17,7 +17,7 @@ func rows() []row {
 	// while a node installs a snapshot, and the node would never catch up.
 	shortLog := networkOptions{nodes: 3, voters: 3, tune: truncateLogOften, writePause: 200 * time.Millisecond}
 	manyWrites := shortLog
-	manyWrites.tune = func(c *node.Config) {
+	manyWrites.tune = func(c *config.Config) {
 		truncateLogOften(c)
 		withFewCounters(c)
 	}
@@ -54,7 +54,7 @@ func rows() []row {
 
 // truncateLogOften makes a node truncate its Raft log frequently. A node that was down for a few
 // seconds then needs a snapshot to catch up.
-func truncateLogOften(c *node.Config) {
+func truncateLogOften(c *config.Config) {
 	c.Raft.TrailingLogs, c.Raft.SnapshotThreshold, c.Raft.SnapshotInterval = 64, 64, 500*time.Millisecond
 }
 

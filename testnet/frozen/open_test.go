@@ -19,6 +19,7 @@ import (
 	"github.com/risknet/risknet/internal/testkit/tier"
 	"github.com/risknet/risknet/ledger"
 	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -39,7 +40,7 @@ func TestOpenReleasedData(t *testing.T) {
 		r := loadRelease(t, filepath.Join("testdata", entry.Name()))
 		t.Run(entry.Name()+"/stopped", func(t *testing.T) {
 			t.Parallel()
-			n := r.open(t, func(dir string, _ node.Config) { unpackNode(t, r.file(stoppedFile), dir) })
+			n := r.open(t, func(dir string, _ config.Config) { unpackNode(t, r.file(stoppedFile), dir) })
 			if r.hasProtocol8Data() {
 				wantRecorded(t, r.facts, protocol8Facts)
 			}
@@ -92,7 +93,7 @@ func TestOpenReleasedData(t *testing.T) {
 		}
 		t.Run(entry.Name()+"/killed", func(t *testing.T) {
 			t.Parallel()
-			n := r.open(t, func(dir string, _ node.Config) { unpackNode(t, r.file(killedFile), dir) })
+			n := r.open(t, func(dir string, _ config.Config) { unpackNode(t, r.file(killedFile), dir) })
 			for _, device := range r.Acknowledged {
 				if answer := n.check(t, "device", device); !answer.Listed {
 					t.Errorf("the report of %s was acknowledged, but it is not listed", device)
@@ -210,8 +211,8 @@ var filesSavedWithBackup = []string{"overrides.json", "exceptions.log", "message
 
 // restore returns a function that recovers a node from a backup and its saved files, as an operator
 // would.
-func (r *release) restore(t *testing.T) func(string, node.Config) {
-	return func(dir string, cfg node.Config) {
+func (r *release) restore(t *testing.T) func(string, config.Config) {
+	return func(dir string, cfg config.Config) {
 		backup := filepath.Join(dir, "backup")
 		if err := os.WriteFile(backup, gunzip(t, r.file(backupFile)), 0o600); err != nil {
 			t.Fatal(err)

@@ -8,6 +8,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/testkit/await"
 	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/config"
 )
 
 // hasOwnData reports whether the release has own rules, own lists, the log of checks, and backups
@@ -94,8 +95,8 @@ func (n *openedRelease) closeLossEntry(t *testing.T, what string) {
 }
 
 // restoreFolder returns a function that recovers a node from the folder of backups.
-func (r *release) restoreFolder(t *testing.T) func(string, node.Config) {
-	return func(dir string, cfg node.Config) {
+func (r *release) restoreFolder(t *testing.T) func(string, config.Config) {
+	return func(dir string, cfg config.Config) {
 		unpack(t, r.file(backupFolderFile), dir)
 		if _, err := node.RestoreFrom(t.Context(), cfg, filepath.Join(dir, backupFolder), node.RestoreOptions{}); err != nil {
 			t.Fatal(err)

@@ -25,9 +25,11 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/problem/readiness"
 	"github.com/risknet/risknet/internal/testkit/await"
 	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -154,7 +156,7 @@ type openedRelease struct {
 
 // open starts a node with a release's keys, after calling fill to provide its data. The node's
 // clock starts at the time of the recording, so that nothing has expired.
-func (r *release) open(t *testing.T, fill func(dir string, cfg node.Config)) *openedRelease {
+func (r *release) open(t *testing.T, fill func(dir string, cfg config.Config)) *openedRelease {
 	t.Helper()
 	dir := t.TempDir()
 	unpack(t, r.file(networkFile), dir)
@@ -167,9 +169,9 @@ func (r *release) open(t *testing.T, fill func(dir string, cfg node.Config)) *op
 	return n
 }
 
-func loadNodeConfig(t *testing.T, dir, name string) node.Config {
+func loadNodeConfig(t *testing.T, dir, name string) config.Config {
 	t.Helper()
-	cfg, err := node.LoadConfig(filepath.Join(dir, "nodes", name, "node.yaml"))
+	cfg, err := config.Load(filepath.Join(dir, "nodes", name, "node.yaml"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -185,7 +187,7 @@ func startClock(fromMillis int64) func() time.Time {
 }
 
 // serve starts the node and waits until it is ready, or waits for an operator. The node stops when the test ends.
-func (n *openedRelease) serve(t *testing.T, cfg node.Config) {
+func (n *openedRelease) serve(t *testing.T, cfg config.Config) {
 	t.Helper()
 	env := node.Environment{Now: n.now, Free: func(string) (uint64, error) { return 1 << 40, nil },
 		Listen: func(address string) (net.Listener, error) {
@@ -277,7 +279,7 @@ func renewCertificates(t *testing.T, dir string) {
 		t.Fatal(err)
 	}
 	caPEM := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})
-	authority, err := node.LoadAuthority(caPEM, keyPEM)
+	authority, err := identity.LoadAuthority(caPEM, keyPEM)
 	if err == nil {
 		err = os.WriteFile(caFile, caPEM, 0o600)
 	}
@@ -295,10 +297,10 @@ func renewCertificates(t *testing.T, dir string) {
 	}
 }
 
-func reissue(t *testing.T, authority *node.Authority, file string, now time.Time) error {
+func reissue(t *testing.T, authority *identity.Authority, file string, now time.Time) error {
 	t.Helper()
 	oldCertificate := readCertificate(t, file)
-	id, err := node.IdentityOf(oldCertificate)
+	id, err := identity.FromCertificate(oldCertificate)
 	if err != nil {
 		return err
 	}

@@ -15,7 +15,4 @@
 // and network stand still and its goroutines go on. A clock that jumps takes the
 // node's measure of time with it. A byte stream loses, repeats and reorders
 // nothing by itself; see [Switch] for what packets suffer.
-//
-// This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
-// and the types that those three expose.
 package sim

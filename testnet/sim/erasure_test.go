@@ -18,6 +18,7 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/client/sealed"
 	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -122,7 +123,7 @@ func (w *longRunNetwork) restoreBackup(m *machine, file string) {
 	if err := m.halt(); err != nil {
 		w.Fatal(err)
 	}
-	cfg, err := node.LoadConfig(m.Config)
+	cfg, err := config.Load(m.Config)
 	if err == nil {
 		err = errors.Join(os.RemoveAll(m.state), os.RemoveAll(filepath.Join(m.data(), "raft")))
 	}
@@ -148,7 +149,7 @@ func (w *longRunNetwork) cleanNode(m *machine) {
 	if err := m.halt(); err != nil {
 		w.Fatal(err)
 	}
-	cfg, err := node.LoadConfig(m.Config)
+	cfg, err := config.Load(m.Config)
 	if err == nil {
 		_, err = node.Clean(context.Background(), cfg)
 	}

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/config"
 )
 
 // Kinds are the faults that a seed may be about; mixed takes any of the others,
@@ -184,7 +184,7 @@ func (g *generator) partition() {
 
 // Unhurried has a node beat its heart and ask its leader more seldom than it is shipped to do, so that
 // an hour of a long seed costs less. Everything else stays as it is.
-func Unhurried(c *node.Config) {
+func Unhurried(c *config.Config) {
 	c.Raft.Heartbeat, c.Raft.Election, c.Raft.Lease = 4*time.Second, 4*time.Second, 2*time.Second
 	c.Raft.CommitTimeout = time.Second
 	c.Stale.AskEvery = 2 * time.Second

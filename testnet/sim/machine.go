@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/testnet"
 )
 
@@ -79,7 +80,7 @@ func (c *clock) freeze(still bool) {
 
 // start runs the node; it returns once the node is open or cannot be.
 func (m *machine) start() error {
-	cfg, err := node.LoadConfig(m.Config)
+	cfg, err := config.Load(m.Config)
 	if err != nil {
 		return err
 	}

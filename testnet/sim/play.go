@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/config"
 )
 
 // Run describes one simulation: a scenario and the settings to run it with.
@@ -18,7 +18,7 @@ type Run struct {
 	Seed     uint64
 	Dir      string // an empty directory on a fast disk
 	Log      *slog.Logger
-	Tune     func(*node.Config)
+	Tune     func(*config.Config)
 	Progress *atomic.Int64 // if not nil, receives the elapsed fake time in ns
 }
 

@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/testnet"
 )
 
@@ -56,7 +56,7 @@ type settings struct {
 	// institution.
 	institutions []string
 	log          *slog.Logger
-	tune         func(*node.Config)
+	tune         func(*config.Config)
 }
 
 // newWorld configures a network and starts its nodes. The caller must call stop, even after an
@@ -67,7 +67,7 @@ func newWorld(s settings) (*World, error) {
 	w.monitor, w.history, w.subjectsByName = newMonitor(w), newHistory(w.createdAt), map[string]*subject{}
 	w.faults, w.progress = map[string]int{}, new(atomic.Int64)
 	plan, err := testnet.NewPlan(testnet.Options{Dir: filepath.Join(s.dir, "net"), Nodes: s.nodes, Voters: s.voters, Institutions: s.institutions,
-		Now: w.createdAt, Tune: func(c *node.Config) {
+		Now: w.createdAt, Tune: func(c *config.Config) {
 			c.FaultControl = "" // a real socket would block the fake clock
 			c.Listen.Redis = "" // no simulated client uses the Redis port
 			// Keep the tables of payment counters small. All nodes share one process, and a

@@ -80,7 +80,7 @@ func (h *Handlers) writeApplicationOrAdmit(pc *web.Page, name, fileName string, 
 				return err
 			}
 			if openingErr := client.AddOpening(h.InstitutionNamesPath,
-				client.NamedCommitmentOpening{Opening: opening, Name: name}); openingErr != nil {
+				client.NamedCommitmentOpening{CommitmentOpening: opening, Name: name}); openingErr != nil {
 				return openingErr // the opening is the only link between name and reporter id
 			}
 			return err
@@ -122,8 +122,8 @@ func (h *Handlers) sendApplication(pc *web.Page, name string, text []byte) error
 		return err
 	}
 	opening := client.NamedCommitmentOpening{
-		Opening: client.CommitmentOpening{Reporter: params.Reporter, Salt: application.Salt},
-		Name:    name,
+		CommitmentOpening: client.CommitmentOpening{Reporter: params.Reporter, Salt: application.Salt},
+		Name:              name,
 	}
 	if err := client.AddOpening(h.InstitutionNamesPath, opening); err != nil {
 		return err

@@ -33,20 +33,15 @@ type Credentials struct {
 	// RefusalError lists the peers whose handshakes with this node fail because one side rejects
 	// the other's certificate. It is nil if there are no such peers.
 	RefusalError atomic.Pointer[error]
-
-	// Deprecated: Use ReloadError. A node stores the same value in both fields.
-	Unusable atomic.Pointer[error]
 }
 
-// SetReloadError stores the reason why replaced files could not be loaded, under both of its names.
-// A nil err clears the reason. It is not a method, because the methods of [Credentials] are public.
-func SetReloadError(c *Credentials, err error) {
+// SetReloadError stores the reason why replaced files could not be loaded. A nil err clears it.
+func (c *Credentials) SetReloadError(err error) {
 	var stored *error
 	if err != nil {
 		stored = &err
 	}
 	c.ReloadError.Store(stored)
-	c.Unusable.Store(stored)
 }
 
 // Load reads a node's TLS files. roles returns the roles that may connect to a listener.
@@ -184,9 +179,6 @@ func (c *Credentials) Listen(l net.Listener, limit int) net.Listener {
 // TrackConnection wraps an outbound connection so that it is closed if the peer's certificate is
 // revoked. Call it before [Credentials.ClientTLS].
 func (c *Credentials) TrackConnection(conn net.Conn) net.Conn { return c.conns.trackDialed(conn) }
-
-// Deprecated: Use [Credentials.TrackConnection].
-func (c *Credentials) Follow(conn net.Conn) net.Conn { return c.TrackConnection(conn) }
 
 // LimitConnections limits the inbound connections per certificate, across all listeners. Zero means
 // no limit. Call it before the first connection.

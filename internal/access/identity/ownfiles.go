@@ -19,32 +19,11 @@ type CertificateError struct {
 	File       string
 	EndsAt     time.Time
 	HasExpired bool
-
-	// Deprecated: Use EndsAt, which has the same value.
-	Ends time.Time
-	// Deprecated: Use HasExpired, which has the same value.
-	Over bool
-}
-
-// NewCertificateError returns the error for a certificate file that expires at endsAt. It sets each
-// value under both of its names.
-func NewCertificateError(file string, endsAt time.Time, hasExpired bool) *CertificateError {
-	return &CertificateError{File: file, EndsAt: endsAt, HasExpired: hasExpired, Ends: endsAt, Over: hasExpired}
-}
-
-// expiry returns the error's values. A caller that builds the error may set either name of each.
-func (e *CertificateError) expiry() (endsAt time.Time, hasExpired bool) {
-	endsAt = e.EndsAt
-	if endsAt.IsZero() {
-		endsAt = e.Ends
-	}
-	return endsAt, e.HasExpired || e.Over
 }
 
 func (e *CertificateError) Error() string {
-	endsAt, hasExpired := e.expiry()
-	expiry := endsAt.UTC().Format(time.RFC3339)
-	if hasExpired {
+	expiry := e.EndsAt.UTC().Format(time.RFC3339)
+	if e.HasExpired {
 		return fmt.Sprintf("profile: certificate: %s ended at %s, so all nodes refuse it; ask the hub for a new certificate (risknet ca request) and replace the old one", e.File, expiry)
 	}
 	return fmt.Sprintf("profile: certificate: %s ends at %s; ask the hub for a new certificate before then (risknet ca request)", e.File, expiry)
@@ -52,11 +31,10 @@ func (e *CertificateError) Error() string {
 
 // Chinese returns the Chinese text.
 func (e *CertificateError) Chinese() string {
-	endsAt, hasExpired := e.expiry()
-	if hasExpired {
+	if e.HasExpired {
 		return CertificateEndedInChinese
 	}
-	return i18n.Textf("the profile's certificate expires on %s; ask the hub for a new certificate", endsAt.UTC().Format(time.DateOnly)).Chinese()
+	return i18n.Textf("the profile's certificate expires on %s; ask the hub for a new certificate", e.EndsAt.UTC().Format(time.DateOnly)).Chinese()
 }
 
 // ClientTLSFiles holds a long-running client's own certificate, key and trusted CAs, and reloads them
@@ -107,7 +85,7 @@ func (f *ClientTLSFiles) GetCertificate(*tls.CertificateRequestInfo) (*tls.Certi
 		if f.reloadError != nil {
 			return nil, f.reloadError
 		}
-		return nil, NewCertificateError(f.Certificate, expiry, true)
+		return nil, &CertificateError{File: f.Certificate, EndsAt: expiry, HasExpired: true}
 	}
 	return &b.Certificate, nil
 }

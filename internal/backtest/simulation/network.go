@@ -17,7 +17,7 @@ import (
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/durable"
-	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/serving"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
 )
@@ -76,7 +76,7 @@ func newNetwork(p *plan, startMs int64, institutions []uint32) (n *network, err 
 	}
 	reader := n.store.Reader()
 	n.cache = listingCache{
-		Source: node.SourceOf(reader), reader: reader, wasListed: map[check.Key]bool{}, byKey: map[check.Key][]risk.ListingDetail{},
+		Source: serving.Source(reader), reader: reader, wasListed: map[check.Key]bool{}, byKey: map[check.Key][]risk.ListingDetail{},
 	}
 	secret := sha256.Sum256([]byte("risknet replay"))
 	n.hub = newMember("hub", 0, 2) // the hub signs network-wide changes with two keys
@@ -114,7 +114,7 @@ func temporaryFolderError(err error) error {
 
 // batchOf converts the changes of one store transaction into an update for the checkers.
 func (n *network) batchOf(changes store.TransactionChanges) check.Batch {
-	batch := node.BatchOf(changes)
+	batch := serving.BatchOf(changes)
 	if changes.ProtectionsChanged {
 		list, _, err := n.store.Protections()
 		if err != nil {

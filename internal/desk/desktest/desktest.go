@@ -23,6 +23,7 @@ import (
 	"github.com/risknet/risknet/internal/desk"
 	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/rules/industry"
 	"github.com/risknet/risknet/testnet"
 )
@@ -65,7 +66,7 @@ func New(t *testing.T, editors ...string) *Site {
 	s := &Site{T: t, Dir: t.TempDir()}
 	options := testnet.Options{
 		Dir: t.TempDir(), Nodes: 3, Voters: 1, Rules: industry.Source, Now: time.Now(),
-		Tune:        func(c *node.Config) { c.Editors = editors },
+		Tune:        func(c *config.Config) { c.Editors = editors },
 		Environment: func(string) node.Environment { return node.Environment{Now: wallclock.Now} },
 	}
 	var err error

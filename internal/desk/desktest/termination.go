@@ -13,6 +13,7 @@ import (
 	"github.com/risknet/risknet/internal/testkit/await"
 	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/serving"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -60,7 +61,7 @@ func (s *Site) AdvanceClocks(by time.Duration) {
 // RotateKey opens epoch 2. It restarts the nodes.
 func (s *Site) RotateKey() {
 	s.T.Helper()
-	key := node.TokenKey{Epoch: 2, Secret: [32]byte{2}}
+	key := serving.TokenKey{Epoch: 2, Secret: [32]byte{2}}
 	s.Must(s.Network.Stop())
 	for _, planned := range s.Network.Plan.Nodes {
 		path := filepath.Join(planned.Dir, "token.keys")

@@ -19,12 +19,11 @@ const module = "github.com/risknet/risknet/"
 // public are the packages for other programs.
 var public = []string{"ask", "client", "api/v1"}
 
-// keptWorking are the other packages that a program can import. Releases had them, so they stay.
-// This list does not grow: a new package goes below an internal/.
-var keptWorking = []string{
+// unpromised are the other packages that a program can import.
+var unpromised = []string{
 	"", "audit", "brake", "check", "client/listfile", "client/mask", "client/sealed", "consensus",
 	"console", "docs", "enrol", "escrow", "examples", "explain", "fault", "fields", "figures",
-	"figures/workbook", "ledger", "node", "partner", "released", "replay", "risk", "rules",
+	"figures/workbook", "ledger", "node", "partner", "released", "risk", "rules",
 	"rules/industry", "settings", "store", "store/compactiongate", "store/lthash", "store/sst", "testnet",
 	"testnet/bugs", "testnet/chaos", "testnet/sim", "textform", "token",
 
@@ -144,10 +143,9 @@ func (s *source) importable() bool {
 	return !s.test && s.file.Name.Name != "main" && !slices.Contains(strings.Split(s.packageDir, "/"), "internal")
 }
 
-// What a release lets others import has to be kept working for good.
 func TestNewPackagesAreInternal(t *testing.T) {
 	for _, s := range sources(t) {
-		if s.importable() && !slices.Contains(public, s.packageDir) && !slices.Contains(keptWorking, s.packageDir) {
+		if s.importable() && !slices.Contains(public, s.packageDir) && !slices.Contains(unpromised, s.packageDir) {
 			t.Errorf("%s: other programs could import the new package %q; move it below an internal/", s.path, s.packageDir)
 		}
 	}

@@ -32,7 +32,7 @@ type border struct {
 var (
 	coreBelowNode = []string{"risk/...", "token/...", "rules/...", "check/...", "ledger/...", "store/...", "consensus/..."}
 	frontEnds     = []string{"cmd/...", "console/...", "internal/desk/...", "client", "ask"}
-	tools         = []string{"testnet/...", "released/...", "replay/...", "internal/backtest/simulation", "bench/...", "examples/..."}
+	tools         = []string{"testnet/...", "released/...", "internal/backtest/simulation", "bench/...", "examples/..."}
 )
 
 var borders = []border{

@@ -12,7 +12,6 @@ import (
 
 	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/node"
 )
 
 // Terms are what the hub chooses. Node is for a new node, and Role for other new certificates.
@@ -81,7 +80,7 @@ func (r *Request) VerifySigner(cas []byte) error {
 }
 
 // Certify adds the certificates.
-func (r *Request) Certify(ca *node.Authority, grants []Grant) (err error) {
+func (r *Request) Certify(ca *identity.Authority, grants []Grant) (err error) {
 	var all []byte
 	for i, grant := range grants {
 		certificate, err := ca.Certify(r.keys[i].Key, grant.Identity, grant.Hosts, time.Now())
@@ -118,7 +117,7 @@ func (r *Request) verifyCertificates(cas []byte) error {
 		if err := verifyChain(certificate, cas, time.Now()); err != nil {
 			return problem.Errorf("certificate: not valid in this network (%w); check the clocks, and have the network's CA sign the request", err)
 		}
-		if node.FingerprintOf(certificate) != r.keys[i].Fingerprint || !reflect.DeepEqual(GrantOf(certificate), grants[i]) {
+		if identity.FingerprintOf(certificate) != r.keys[i].Fingerprint || !reflect.DeepEqual(GrantOf(certificate), grants[i]) {
 			return problem.Errorf("certificate: belongs to another request; have the CA sign this one")
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/durable"
 	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/config"
 )
 
 // Welcome is a verified answer, with its request.
@@ -105,11 +106,11 @@ func (w *Welcome) writeCertificate(dir string, certificate *x509.Certificate) er
 }
 
 func (w *Welcome) writeNode() error {
-	cfg := node.DefaultConfig()
+	cfg := config.Default()
 	cfg.Name, cfg.ID = w.Terms().Node, w.derive("node").String()
 	cfg.Network, cfg.Reporter = w.answer.Network, w.answer.Reporter
 	cfg.TokenKeys, cfg.LogKey = "token.keys", "log.key"
-	cfg.TLS = node.TLSConfig{CA: "ca.pem", Certificate: "tls.pem", Key: "tls.key"}
+	cfg.TLS = config.TLS{CA: "ca.pem", Certificate: "tls.pem", Key: "tls.key"}
 	cfg.Listen.Raft, cfg.Listen.API, cfg.Listen.HTTP = identity.ListenAddresses(identity.IsLocalHost, w.Raft, w.API, w.HTTP)
 	text, err := cfg.YAML()
 	if err != nil {

@@ -26,7 +26,6 @@ import (
 	"github.com/risknet/risknet/enrol"
 	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/node"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/settings"
 )
@@ -158,7 +157,7 @@ func (r *Request) readKeys() bool {
 		return false
 	case r.Kind == Renewal:
 		r.renewed, _ = x509.ParseCertificate(r.Renews)
-		return r.renewed != nil && node.FingerprintOf(r.renewed) == r.keys[0].Fingerprint
+		return r.renewed != nil && identity.FingerprintOf(r.renewed) == r.keys[0].Fingerprint
 	case r.Kind.HasNode():
 		return len(r.LogKey) == ed25519.PublicKeySize && ed25519.Verify(r.LogKey, inDomain("log key", r.CSRs[0]), r.LogProof)
 	}
@@ -240,7 +239,7 @@ func (r *Request) derive(domain string) risk.ID {
 // opening returns the reporting id and salt of a new institution, with the name that the hub has given it.
 func (r *Request) opening() client.NamedCommitmentOpening {
 	secret := client.CommitmentOpening{Reporter: r.derive("reporter"), Salt: r.derive("salt")}
-	return client.NamedCommitmentOpening{Opening: secret, Name: r.Terms().Institution}
+	return client.NamedCommitmentOpening{CommitmentOpening: secret, Name: r.Terms().Institution}
 }
 
 func ed25519Key(public []byte) risk.PublicKey {

@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/text/width"
 
-	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/internal/access/identity"
 )
 
 func must[T any](value T, err error) T {
@@ -22,7 +22,7 @@ func must[T any](value T, err error) T {
 
 var firstWish = Wish{Kind: NewInstitution, Institution: "甲支付（上海）", Raft: "N4.example:1", API: "[2001:db8::1]:2", HTTP: "n4.example:3"}
 
-func certified(t testing.TB, ca *node.Authority) *Request {
+func certified(t testing.TB, ca *identity.Authority) *Request {
 	r := must(Applicant(t.TempDir()).Request(firstWish, Credentials{}))
 	if err := r.Certify(ca, must(r.Grants("net", Terms{"acme", "acme-1", "member"}))); err != nil {
 		t.Fatal(err)
@@ -30,7 +30,7 @@ func certified(t testing.TB, ca *node.Authority) *Request {
 	return r
 }
 
-func newCA() *node.Authority { return must(node.NewAuthority("net", time.Now())) }
+func newCA() *identity.Authority { return must(identity.NewAuthority("net", time.Now())) }
 
 func TestOnlyItsOwnCertificatesFitARequest(t *testing.T) {
 	ca := newCA()
@@ -51,8 +51,8 @@ func TestOnlyItsOwnCertificatesFitARequest(t *testing.T) {
 
 func TestLaterRequestNeedsACurrentCertificate(t *testing.T) {
 	ca := newCA()
-	issue := func(ca *node.Authority, at time.Time) tls.Certificate {
-		certificate, key, _ := ca.Issue(node.Identity{Network: "net", Institution: "acme", Role: "member", Name: "li"}, nil, at)
+	issue := func(ca *identity.Authority, at time.Time) tls.Certificate {
+		certificate, key, _ := ca.Issue(identity.Identity{Network: "net", Institution: "acme", Role: "member", Name: "li"}, nil, at)
 		return must(tls.X509KeyPair(certificate, key))
 	}
 	good, borrowed := issue(ca, time.Now()), issue(ca, time.Now())

@@ -14,7 +14,6 @@ import (
 	"github.com/risknet/risknet/enrol"
 	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/node"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -125,7 +124,7 @@ func (a *Approval) refuseRevokedKeys(ctx context.Context) error {
 		if certificate == nil {
 			continue
 		}
-		key := node.FingerprintOf(certificate)
+		key := identity.FingerprintOf(certificate)
 		for _, revocation := range revocations {
 			if bytes.Equal(revocation.Fingerprint, key[:]) {
 				return problem.Errorf("request: the key of %s was revoked; ask for a request with new keys", HolderOf(certificate))

@@ -10,10 +10,10 @@ import (
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/client/sealed"
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/access/keyfile"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/durable"
-	"github.com/risknet/risknet/node"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -68,7 +68,7 @@ func (w *Welcome) listsOtherSealingKeys() bool {
 
 // getsSealingKey excludes an auditor, whose key gives access to every complaint and is therefore its own choice.
 func (w *Welcome) getsSealingKey(stage string) bool {
-	if w.Terms().Role != node.RoleMember || stage == risk.StageQuarantined.String() {
+	if w.Terms().Role != identity.RoleMember || stage == risk.StageQuarantined.String() {
 		return false
 	}
 	return w.protocol >= risk.FirstProtocolWithDuties || stage == risk.StageLive.String()

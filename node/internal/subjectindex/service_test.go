@@ -10,7 +10,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/testnet"
 )
 
@@ -24,7 +24,7 @@ func must[T any](value T, err error) T {
 func TestActivityCoversAllNodesOrSaysWhyNot(t *testing.T) {
 	options := testnet.Options{
 		Dir: t.TempDir(), Nodes: 4, Voters: 1, Institutions: []string{"hub", "member-1", "member-1", "member-2"}, Now: time.Now(),
-		Tune: func(c *node.Config) {
+		Tune: func(c *config.Config) {
 			if c.Name == "n4" {
 				c.Journal.Keep = 0
 			}

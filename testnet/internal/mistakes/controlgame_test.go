@@ -15,6 +15,8 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/testkit/quicktests"
 	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/config"
+	"github.com/risknet/risknet/node/serving"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/testnet"
 	"github.com/risknet/risknet/testnet/sim"
@@ -40,7 +42,7 @@ type controlGame struct {
 
 	siblings    [2]*sibling
 	reporter    risk.ID // of the bank
-	tokenKeys   []node.TokenKey
+	tokenKeys   []serving.TokenKey
 	oldestEpoch risk.Epoch // that is open
 	newestEpoch risk.Epoch
 	isSuspended bool
@@ -89,7 +91,7 @@ func (g *controlGame) startNetwork(dir string) {
 	g.wires = sim.NewSwitch(1)
 	g.plan = must(testnet.NewPlan(testnet.Options{
 		Dir: dir, Nodes: 3, Voters: 1, Now: time.Now(), Institutions: []string{"hub", bankName, bankName},
-		Tune: func(c *node.Config) {
+		Tune: func(c *config.Config) {
 			tuneNode(c)
 			c.Stale.MaxAge = maxAge
 		},
@@ -110,7 +112,7 @@ func (g *controlGame) addTokenKeys() {
 	const file = "token.keys"
 	g.tokenKeys = must(node.LoadTokenKeys(filepath.Join(g.plan.Nodes[0].Dir, file)))
 	for epoch := risk.Epoch(2); epoch <= lastEpoch; epoch++ {
-		key := node.TokenKey{Epoch: epoch}
+		key := serving.TokenKey{Epoch: epoch}
 		must(rand.Read(key.Secret[:]))
 		g.tokenKeys = append(g.tokenKeys, key)
 	}

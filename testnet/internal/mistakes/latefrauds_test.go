@@ -16,7 +16,7 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/internal/testkit/quicktests"
-	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/testnet"
 	"github.com/risknet/risknet/testnet/sim"
 )
@@ -92,7 +92,7 @@ func playHistory(t *testing.T, sales []*sale, keepsEverything bool) (reports []s
 		n := &network{wires: sim.NewSwitch(1)}
 		defer n.close()
 		defer stop()
-		n.plan = must(testnet.NewPlan(testnet.Options{Dir: dir, Nodes: 1, Voters: 1, Now: time.Now(), Tune: func(c *node.Config) {
+		n.plan = must(testnet.NewPlan(testnet.Options{Dir: dir, Nodes: 1, Voters: 1, Now: time.Now(), Tune: func(c *config.Config) {
 			tuneNode(c)
 			if !keepsEverything {
 				c.Decisions.KeepAllowed = 72 * time.Hour

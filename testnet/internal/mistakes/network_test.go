@@ -14,6 +14,7 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/testnet"
 	"github.com/risknet/risknet/testnet/sim"
@@ -63,7 +64,7 @@ func (n *network) start(ctx context.Context, dir string, protocol uint32) {
 	n.acquirer = [2]*party{n.dial(ctx, acquirerName, 2), n.dial(ctx, acquirerName, 3)}
 }
 
-func tuneNode(c *node.Config) {
+func tuneNode(c *config.Config) {
 	sim.Unhurried(c)
 	c.Stale.AskEvery = 500 * time.Millisecond
 	c.FaultControl, c.Listen.Redis = "", "" // a real socket would block the fake clock
@@ -87,7 +88,7 @@ func (p *process) stop() error {
 }
 
 func (n *network) startNode(ctx context.Context, planned testnet.PlannedNode) *process {
-	config := must(node.LoadConfig(planned.Config))
+	config := must(config.Load(planned.Config))
 	environment := node.Environment{
 		Now:    wallclock.Now,
 		Listen: func(address string) (net.Listener, error) { return n.wires.Listen(planned.Name, address) },

@@ -10,6 +10,7 @@ import (
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -17,7 +18,7 @@ import (
 // moves the note into such a table.
 func TestCleanRemovesErasedTextFromTables(t *testing.T) {
 	n := start(t)
-	cfg := must(node.LoadConfig(n.Plan.Nodes[2].Config))
+	cfg := must(config.Load(n.Plan.Nodes[2].Config))
 	clean := func() map[string][]byte {
 		n.require(n.Kill("n3"))
 		must(node.Clean(n.ctx, cfg))

@@ -18,7 +18,7 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/sys/timelimit"
 	"github.com/risknet/risknet/internal/testkit/await"
-	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules/industry"
 	"github.com/risknet/risknet/testnet"
@@ -47,7 +47,7 @@ func start(t *testing.T) *network {
 	var err error
 	n.Local, err = testnet.NewLocal(n.ctx, testnet.Options{
 		Dir: filepath.Join(n.dir, "net"), Nodes: 3, Voters: 1, Rules: industry.Source, Now: time.Now(),
-		Tune: func(cfg *node.Config) { cfg.FeedReaders = []string{"member-1"} },
+		Tune: func(cfg *config.Config) { cfg.FeedReaders = []string{"member-1"} },
 	}, slog.New(slog.NewTextHandler(log, &slog.HandlerOptions{Level: slog.LevelDebug})))
 	if n.Local != nil {
 		t.Cleanup(func() { n.require(n.Stop()) })

@@ -20,6 +20,7 @@ import (
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/serving"
 )
 
 // replayedJSON is the output of "audit replay" without --check.
@@ -161,7 +162,7 @@ func (a *auditor) replay(cmd *cobra.Command, o replayOptions) error {
 		return err
 	}
 	var checks io.ReadCloser
-	var keys []node.TokenKey
+	var keys []serving.TokenKey
 	if o.check.File != "" { // fail early, because the replay may take an hour
 		if checks, _, _, err = cli.OpenInput(cmd, o.check.File); err != nil {
 			return err
@@ -223,7 +224,7 @@ func (a *auditor) replay(cmd *cobra.Command, o replayOptions) error {
 
 // replayChecks answers the payment checks in the --check file as a node would have answered them in
 // the past. replica is the local copy of the network's data that the replay has built.
-func (o *replayOptions) replayChecks(cmd *cobra.Command, replica *audit.Replica, file io.ReadCloser, keys []node.TokenKey) error {
+func (o *replayOptions) replayChecks(cmd *cobra.Command, replica *audit.Replica, file io.ReadCloser, keys []serving.TokenKey) error {
 	past, err := replica.StateAt(cmd.Context(), keys, o.at)
 	if err != nil {
 		return err
@@ -337,7 +338,7 @@ func (w *replayedAnswerWriter) failedChecksError(answered int) error {
 
 // tokenKeys returns the secret keys that hash identifiers into tokens. It reads them from file, or
 // fetches them from the auditor's node if file is empty.
-func (a *auditor) tokenKeys(cmd *cobra.Command, file string) ([]node.TokenKey, error) {
+func (a *auditor) tokenKeys(cmd *cobra.Command, file string) ([]serving.TokenKey, error) {
 	if file != "" {
 		keys, err := node.LoadTokenKeys(file)
 		if _, isUnreadable := errors.AsType[*fs.PathError](err); isUnreadable {

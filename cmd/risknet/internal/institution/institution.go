@@ -160,7 +160,7 @@ JSON: {"name","role","reporter","salt","size"}.`,
 		return cli.WithAuthor(cmd, func(_ *client.Client, signer *client.Author) error {
 			reporterAndSalt, receipt, err := client.Admit(cmd.Context(), signer, admission)
 			if _, isDraft := errors.AsType[*client.AddedToDraftError](err); err == nil || isDraft {
-				cli.SaveOpening(cmd, client.NamedCommitmentOpening{Opening: reporterAndSalt, Name: *name})
+				cli.SaveOpening(cmd, client.NamedCommitmentOpening{CommitmentOpening: reporterAndSalt, Name: *name})
 				cli.Note(cmd, "next: to read complaints and monthly figures, the institution creates a sealing key in its profile's directory: risknet key seal --out %s",
 					problem.ShellQuote(keyfile.SealingName(*name)))
 			}

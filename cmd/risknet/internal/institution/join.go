@@ -10,10 +10,10 @@ import (
 
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/internal/usecase/joining"
-	"github.com/risknet/risknet/node"
 )
 
 type joinedJSON struct {
@@ -56,7 +56,7 @@ func join(cmd *cobra.Command, applicant joining.Applicant, path string, yes bool
 		return err
 	}
 	terms := welcome.Terms()
-	if welcome.Kind == joining.NewInstitution && (terms.Institution != welcome.Institution || terms.Role != node.RoleMember) {
+	if welcome.Kind == joining.NewInstitution && (terms.Institution != welcome.Institution || terms.Role != identity.RoleMember) {
 		err := cli.Confirm(cmd, yes, "You applied as %s. The hub assigned you the name %s and the role %s. Join?", welcome.Institution, terms.Institution, terms.Role)
 		if err != nil {
 			return err

@@ -13,10 +13,10 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/internal/usecase"
-	"github.com/risknet/risknet/node"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -122,9 +122,9 @@ JSON: {"products":[{"id","name","name_zh"}],"permits":[{"product","acquirer","na
 // The hub sees all of them. A member sees only its own.
 func loadPendingRequests(cmd *cobra.Command, c *client.Client) ([]client.WaitingPermit, error) {
 	switch c.Profile().Role() {
-	case node.RoleHub:
+	case identity.RoleHub:
 		return c.WaitingPermits(cmd.Context())
-	case node.RoleMember:
+	case identity.RoleMember:
 		return c.AskedPermits(cmd.Context())
 	}
 	return nil, nil

@@ -305,7 +305,7 @@ func (o *applyOptions) printApplicationResult(
 	}
 	if reporter, err := risk.ParseID(app.Reporter); err == nil && o.name != "" {
 		opening := client.CommitmentOpening{Reporter: reporter, Salt: app.Salt}
-		cli.SaveOpening(cmd, client.NamedCommitmentOpening{Opening: opening, Name: o.name})
+		cli.SaveOpening(cmd, client.NamedCommitmentOpening{CommitmentOpening: opening, Name: o.name})
 	}
 	out := admittedInstitutionJSON{o.name, o.role, app.Reporter, fmt.Sprintf("%x", app.Salt), receipt.Leaf + 1}
 	return cli.Emit(cmd, out, func(w io.Writer) {

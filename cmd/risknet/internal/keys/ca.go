@@ -15,10 +15,10 @@ import (
 
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/durable"
 	"github.com/risknet/risknet/internal/usecase/joining"
-	"github.com/risknet/risknet/node"
 )
 
 func NewCACommand() *cobra.Command {
@@ -40,7 +40,7 @@ type issuedCertificateJSON struct {
 
 type IssueOptions struct {
 	CA, CAKey, Out string
-	Identity       node.Identity
+	Identity       identity.Identity
 	hosts          []string
 	request        string
 	yes            bool
@@ -103,18 +103,18 @@ certificates.`,
 	return cmd
 }
 
-var certificateRoles = []string{node.RoleNode, node.RoleHub, node.RoleMember, node.RoleAuditor, node.RoleOperator}
+var certificateRoles = []string{identity.RoleNode, identity.RoleHub, identity.RoleMember, identity.RoleAuditor, identity.RoleOperator}
 
 func (o *IssueOptions) validate() error {
 	switch {
 	case !slices.Contains(certificateRoles, o.Identity.Role):
 		return cli.Usagef("role: %q is not known; use %s", o.Identity.Role, strings.Join(certificateRoles, ", "))
-	case !node.IsName(o.Identity.Institution):
+	case !identity.IsName(o.Identity.Institution):
 		return cli.Usagef("institution: %q is not a valid name; use only letters in any language, digits, dots, brackets, - and _",
 			o.Identity.Institution)
-	case !node.IsName(o.Identity.Name):
+	case !identity.IsName(o.Identity.Name):
 		return cli.Usagef("name: %q is not a valid name; use only letters in any language, digits, dots, brackets, - and _", o.Identity.Name)
-	case o.Identity.Role == node.RoleNode && len(o.hosts) == 0:
+	case o.Identity.Role == identity.RoleNode && len(o.hosts) == 0:
 		return cli.Usagef("host: required; a node's certificate must contain the node's host name or IP address, so use --host")
 	}
 	for _, host := range o.hosts {
@@ -237,7 +237,7 @@ func createCA(oldFile, dir string, now time.Time) (createdCAJSON, error) {
 			return out, problem.Errorf("out: %s exists, and a CA's files are never overwritten; choose another directory", file)
 		}
 	}
-	authority, err := node.NewAuthority(out.Network, now)
+	authority, err := identity.NewAuthority(out.Network, now)
 	if err != nil {
 		return out, err
 	}

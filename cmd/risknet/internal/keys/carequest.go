@@ -20,9 +20,9 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/durable"
-	"github.com/risknet/risknet/node"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/settings"
 )
@@ -34,7 +34,7 @@ type certificateRequestJSON struct {
 }
 
 type requestOptions struct {
-	identity node.Identity
+	identity identity.Identity
 	key, out string
 }
 
@@ -71,7 +71,7 @@ This command is not for nodes. A node gets its key and certificate with "risknet
 		},
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&o.identity.Role, "role", node.RoleMember,
+	flags.StringVar(&o.identity.Role, "role", identity.RoleMember,
 		"role of the certificate's holder: "+strings.Join(requestableRoles, ", "))
 	flags.StringVar(&o.identity.Institution, "institution", "", "name of your institution (required)")
 	flags.StringVar(&o.identity.Name, "name", "", "name of the program or person (required)")
@@ -87,7 +87,7 @@ This command is not for nodes. A node gets its key and certificate with "risknet
 // requestableRoles lists the roles allowed in a certificate request. The node role is excluded,
 // because a node gets its certificate through an invitation, which also proves that it is joining
 // the right network.
-var requestableRoles = slices.DeleteFunc(slices.Clone(certificateRoles), func(role string) bool { return role == node.RoleNode })
+var requestableRoles = slices.DeleteFunc(slices.Clone(certificateRoles), func(role string) bool { return role == identity.RoleNode })
 
 func (o *requestOptions) run() (certificateRequestJSON, error) {
 	out := certificateRequestJSON{Request: filepath.Join(o.out, "request.pem"), Key: o.key}
@@ -101,11 +101,11 @@ func (o *requestOptions) run() (certificateRequestJSON, error) {
 	if err != nil {
 		return out, err
 	}
-	text, err := node.NewCertificateRequest(o.identity, key)
+	text, err := identity.NewRequest(o.identity, key)
 	if err != nil {
 		return out, fmt.Errorf("key: %w", err)
 	}
-	request, err := node.ParseCertificateRequest(text) // the hub will parse the request in the same way
+	request, err := identity.ParseRequest(text) // the hub will parse the request in the same way
 	if err != nil {
 		return out, fmt.Errorf("key: %s %w", out.Key, err)
 	}
@@ -117,7 +117,7 @@ func (o *requestOptions) run() (certificateRequestJSON, error) {
 // might belong to a certificate in use.
 func (o *requestOptions) loadOrCreateKey(out *certificateRequestJSON) (crypto.Signer, error) {
 	if o.key != "" {
-		key, err := node.LoadTLSKey(o.key)
+		key, err := identity.LoadKey(o.key)
 		if err != nil {
 			return nil, fmt.Errorf("key: %w", err)
 		}
@@ -131,7 +131,7 @@ func (o *requestOptions) loadOrCreateKey(out *certificateRequestJSON) (crypto.Si
 	if err != nil {
 		return nil, err
 	}
-	text, err := node.KeyPEM(key)
+	text, err := identity.KeyPEM(key)
 	if err != nil {
 		return nil, err
 	}
@@ -139,15 +139,15 @@ func (o *requestOptions) loadOrCreateKey(out *certificateRequestJSON) (crypto.Si
 }
 
 // validateIdentity returns an error if id is not allowed in a certificate request.
-func validateIdentity(id node.Identity) error {
+func validateIdentity(id identity.Identity) error {
 	switch {
-	case id.Role == node.RoleNode:
+	case id.Role == identity.RoleNode:
 		return problem.Errorf("role: a node gets its certificate with an invitation (node invite, node join), not with a request")
 	case !slices.Contains(requestableRoles, id.Role):
 		return problem.Errorf("role: %q is not known; use %s", id.Role, strings.Join(requestableRoles, ", "))
-	case !node.IsName(id.Institution):
+	case !identity.IsName(id.Institution):
 		return problem.Errorf("institution: %q is not a valid name; use only letters in any language, digits, dots, brackets, - and _", id.Institution)
-	case !node.IsName(id.Name):
+	case !identity.IsName(id.Name):
 		return problem.Errorf("name: %q is not a valid name; use only letters in any language, digits, dots, brackets, - and _", id.Name)
 	}
 	return nil
@@ -163,7 +163,7 @@ func (o *IssueOptions) certifyRequest(cmd *cobra.Command, now time.Time) (issued
 	if err != nil {
 		return issuedCertificateJSON{}, problem.Errorf("request: %w; specify the file written by ca request", err)
 	}
-	request, err := node.ParseCertificateRequest(text)
+	request, err := identity.ParseRequest(text)
 	if err != nil {
 		return issuedCertificateJSON{}, fmt.Errorf("request: %s %w", o.request, err)
 	}
@@ -193,7 +193,7 @@ func (o *IssueOptions) certifyRequest(cmd *cobra.Command, now time.Time) (issued
 // completeIdentity merges the identity from the flags with the identity from the request. Either
 // may omit a field, but they must not conflict. The hub and auditor roles can access every
 // institution's data, so they must be confirmed with --role.
-func (o *IssueOptions) completeIdentity(request *node.CertificateRequest) error {
+func (o *IssueOptions) completeIdentity(request *identity.Request) error {
 	hasRoleFlag := o.Identity.Role != ""
 	for _, field := range []struct {
 		flag, requested string
@@ -217,7 +217,7 @@ func (o *IssueOptions) completeIdentity(request *node.CertificateRequest) error 
 	if err := validateIdentity(o.Identity); err != nil {
 		return fmt.Errorf("request: %s: %w", o.request, err)
 	}
-	if role := o.Identity.Role; !hasRoleFlag && (role == node.RoleHub || role == node.RoleAuditor) {
+	if role := o.Identity.Role; !hasRoleFlag && (role == identity.RoleHub || role == identity.RoleAuditor) {
 		return problem.Errorf("request: %s asks for the role %s, which has access to every institution; if that is intended, add --role %s",
 			o.request, role, role)
 	}
@@ -227,7 +227,7 @@ func (o *IssueOptions) completeIdentity(request *node.CertificateRequest) error 
 // verifyNotRevoked returns an error if the key was revoked, since nodes would reject its
 // certificate. The check is best effort, because the CA's machine may be offline: it is skipped if
 // there is no profile or no node answers.
-func (o *IssueOptions) verifyNotRevoked(cmd *cobra.Command, key node.Fingerprint) error {
+func (o *IssueOptions) verifyNotRevoked(cmd *cobra.Command, key identity.Fingerprint) error {
 	if path, _ := cmd.Flags().GetString("profile"); path == "" {
 		return nil
 	}

@@ -14,7 +14,6 @@ import (
 	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/node"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -133,34 +132,34 @@ func certificateText(r revokedJSON) string {
 	return r.Identity
 }
 
-func identifyCertificateToRevoke(file, fingerprintHex string) (revokedJSON, node.Fingerprint, error) {
+func identifyCertificateToRevoke(file, fingerprintHex string) (revokedJSON, identity.Fingerprint, error) {
 	if file == "" {
 		hash, err := risk.ParseHash(fingerprintHex)
 		if err != nil {
-			return revokedJSON{}, node.Fingerprint{}, cli.Usagef("fingerprint: %v; use the SHA-256 hash of the certificate's public key", err)
+			return revokedJSON{}, identity.Fingerprint{}, cli.Usagef("fingerprint: %v; use the SHA-256 hash of the certificate's public key", err)
 		}
-		return revokedJSON{Fingerprint: hash.String()}, node.Fingerprint(hash), nil
+		return revokedJSON{Fingerprint: hash.String()}, identity.Fingerprint(hash), nil
 	}
 	cert, err := shared.ReadCertificate(file)
 	if err != nil {
-		return revokedJSON{}, node.Fingerprint{}, fmt.Errorf("certificate: %w", err)
+		return revokedJSON{}, identity.Fingerprint{}, fmt.Errorf("certificate: %w", err)
 	}
-	id, err := node.IdentityOf(cert)
+	id, err := identity.FromCertificate(cert)
 	if err != nil {
-		return revokedJSON{}, node.Fingerprint{}, err
+		return revokedJSON{}, identity.Fingerprint{}, err
 	}
-	fingerprint := node.FingerprintOf(cert)
+	fingerprint := identity.FingerprintOf(cert)
 	return revokedJSON{Fingerprint: risk.Hash(fingerprint).String(), Identity: id.String()}, fingerprint, nil
 }
 
 // refuseOwnCertificate returns an error if fingerprint identifies the profile's own certificate.
 // Revoking that certificate would close the connection before the command completes.
-func refuseOwnCertificate(p *client.Profile, fingerprint node.Fingerprint) error {
+func refuseOwnCertificate(p *client.Profile, fingerprint identity.Fingerprint) error {
 	pair, err := tls.LoadX509KeyPair(p.Certificate, p.Key)
 	if err != nil {
 		return fmt.Errorf("profile: certificate: %w", err)
 	}
-	if node.FingerprintOf(pair.Leaf) == fingerprint {
+	if identity.FingerprintOf(pair.Leaf) == fingerprint {
 		return problem.Errorf("certificate: your profile uses this certificate to connect; switch the profile to a new certificate first")
 	}
 	return nil

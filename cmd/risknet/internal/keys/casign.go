@@ -9,9 +9,9 @@ import (
 
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/sys/durable"
 	"github.com/risknet/risknet/internal/usecase/joining"
-	"github.com/risknet/risknet/node"
 )
 
 type caSignOptions struct {
@@ -35,7 +35,7 @@ because its certificates already work.`,
 	flags := cmd.Flags()
 	flags.StringVar(&o.terms.Institution, "institution", "", "the institution's `name` in the network (required)")
 	flags.StringVar(&o.terms.Node, "node", "", "the `name` of a new node")
-	flags.StringVar(&o.terms.Role, "role", node.RoleMember, "member or auditor; for a program, also operator or hub")
+	flags.StringVar(&o.terms.Role, "role", identity.RoleMember, "member or auditor; for a program, also operator or hub")
 	flags.StringVar(&o.out, "out", "", "write this `file` (required)")
 	flags.StringVar(&o.ca, "ca", "ca.pem", "the CA's certificate `file`")
 	flags.StringVar(&o.caKey, "ca-key", "ca.key", "the CA's private key `file`")

@@ -19,6 +19,7 @@ import (
 	"github.com/risknet/risknet/internal/sys/durable"
 	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/serving"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -73,7 +74,7 @@ only a hash of the key. The output shows this hash as "commitment".`,
 		if err != nil {
 			return err
 		}
-		key := node.TokenKey{Epoch: epoch}
+		key := serving.TokenKey{Epoch: epoch}
 		_, _ = rand.Read(key.Secret[:]) // never fails since Go 1.24
 		if err := appendTokenKey(*file, key); err != nil {
 			return problem.Errorf("append: %w", err)
@@ -88,7 +89,7 @@ only a hash of the key. The output shows this hash as "commitment".`,
 
 // appendTokenKey adds a key by replacing the whole file atomically, so a node that is starting
 // never reads a partly written file.
-func appendTokenKey(file string, key node.TokenKey) error {
+func appendTokenKey(file string, key serving.TokenKey) error {
 	text, err := os.ReadFile(file)
 	switch {
 	case errors.Is(err, os.ErrNotExist):
@@ -99,14 +100,14 @@ func appendTokenKey(file string, key node.TokenKey) error {
 		if err != nil {
 			return err
 		}
-		if slices.ContainsFunc(keys, func(k node.TokenKey) bool { return k.Epoch == key.Epoch }) {
+		if slices.ContainsFunc(keys, func(k serving.TokenKey) bool { return k.Epoch == key.Epoch }) {
 			return problem.Errorf("%s already contains a key for epoch %d; open that epoch, or use the next number", file, key.Epoch)
 		}
 	}
 	if len(text) > 0 && !strings.HasSuffix(string(text), "\n") {
 		text = append(text, '\n')
 	}
-	text = append(text, node.FormatTokenKeys([]node.TokenKey{key})...)
+	text = append(text, node.FormatTokenKeys([]serving.TokenKey{key})...)
 	return durable.ReplaceFile(file, text)
 }
 
@@ -387,7 +388,7 @@ func verifyNoListingIsLost(cmd *cobra.Command, c *client.Client, epoch uint32) e
 
 // findTokenKey returns the key that hashes identifiers during an epoch. If there are several, it
 // returns the last, as nodes do.
-func findTokenKey(keys []node.TokenKey, epoch risk.Epoch) (key node.TokenKey, found bool) {
+func findTokenKey(keys []serving.TokenKey, epoch risk.Epoch) (key serving.TokenKey, found bool) {
 	for _, k := range keys {
 		if k.Epoch == epoch {
 			key, found = k, true

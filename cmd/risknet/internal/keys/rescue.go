@@ -13,8 +13,9 @@ import (
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/i18n"
-	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -152,7 +153,7 @@ func (o *rescueOptions) signRequest(cmd *cobra.Command) error {
 	if err != nil {
 		return fmt.Errorf("agree: %w", err)
 	}
-	config, err := node.LoadConfig(o.config)
+	config, err := config.Load(o.config)
 	if err != nil {
 		return err
 	}
@@ -160,7 +161,7 @@ func (o *rescueOptions) signRequest(cmd *cobra.Command) error {
 	if err != nil {
 		return fmt.Errorf("network: %w", err)
 	}
-	key, err := node.LoadSigningKey(config.LogKey)
+	key, err := identity.LoadSigningKey(config.LogKey)
 	if err != nil {
 		return fmt.Errorf("log_key: %w", err)
 	}

@@ -23,7 +23,9 @@ import (
 	"github.com/risknet/risknet/internal/sys/durable"
 	"github.com/risknet/risknet/internal/ui/ownkinds"
 	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/store"
 )
 
 func newNodeBackupCommand() *cobra.Command {
@@ -189,10 +191,10 @@ again only after it has caught up, so clean only one node at a time. If the comm
 run it again.`,
 		Example: "  risknet node clean --config /etc/risknet/node.yaml",
 	}
-	config := cmd.Flags().String("config", "", "the node's configuration `file` (required)")
+	configFile := cmd.Flags().String("config", "", "the node's configuration `file` (required)")
 	_ = cmd.MarkFlagRequired("config")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		cfg, err := node.LoadConfig(*config)
+		cfg, err := config.Load(*configFile)
 		if err != nil {
 			return err
 		}
@@ -252,7 +254,7 @@ var filesToLockAway = []string{
 	"ca.key and the hub keys at the hub",
 }
 
-func newBackupJSON(file string, info *node.BackupInfo) backupJSON {
+func newBackupJSON(file string, info *store.ArchiveInfo) backupJSON {
 	return backupJSON{
 		File: file, Network: info.Network.String(), Size: info.Size, Root: info.Root.String(), Index: info.Index,
 		LedgerFrom: info.LedgerFrom, Listings: info.Listings, Bytes: info.Bytes, root: info.Root,

@@ -7,7 +7,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
-	"github.com/risknet/risknet/node"
 	"github.com/risknet/risknet/node/config"
 )
 
@@ -43,7 +42,7 @@ func printExampleConfig(cmd *cobra.Command) error {
 	cli.Note(cmd, "the values for name, id, network, addresses and files are placeholders: replace them with your own")
 	out := struct {
 		YAML string `json:"yaml"`
-	}{node.ExampleConfig}
+	}{config.Example}
 	return cli.Emit(cmd, out, func(w io.Writer) { fmt.Fprint(w, out.YAML) })
 }
 

@@ -10,7 +10,7 @@ import (
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/enrol"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -48,7 +48,7 @@ node listens on them, or on all interfaces if their host is not on this machine,
 			if o.Token, err = enrol.ParseToken(token); err != nil {
 				return problem.Usage.Wrap(err)
 			}
-			o.Tune = func(cfg *node.Config) { cfg.Reporter = reporter }
+			o.Tune = func(cfg *config.Config) { cfg.Reporter = reporter }
 			o.Waiting = func(t enrol.Terms, key risk.PublicKey) {
 				cli.Note(cmd, "asking to join as %s of %s; the hub's operator should see the same log key:\n  %x",
 					t.Name, t.Institution, key.Bytes)

@@ -20,6 +20,7 @@ import (
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/sys/hugepages"
 	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/config"
 )
 
 func NewNodeCommand() *cobra.Command {
@@ -48,7 +49,7 @@ func newNodeRunCommand() *cobra.Command {
 			// Only the node's own user may access its files and its fault injection socket,
 			// regardless of the inherited umask.
 			setPrivateUmask()
-			cfg, err := node.LoadConfig(configFile)
+			cfg, err := config.Load(configFile)
 			if err != nil {
 				return err
 			}
@@ -62,7 +63,7 @@ func newNodeRunCommand() *cobra.Command {
 	return cmd
 }
 
-func runNode(ctx context.Context, cfg node.Config) error {
+func runNode(ctx context.Context, cfg config.Config) error {
 	log, err := newLogger(cfg.Log)
 	if err != nil {
 		return err
@@ -94,7 +95,7 @@ func logHangups(ctx context.Context, hangups <-chan os.Signal, log *slog.Logger)
 
 // newLogger returns a logger that writes JSON or plain text to standard error. On a terminal, the
 // text is in colour.
-func newLogger(cfg node.LogConfig) (*slog.Logger, error) {
+func newLogger(cfg config.Log) (*slog.Logger, error) {
 	var level slog.Level
 	if err := level.UnmarshalText([]byte(cfg.Level)); err != nil {
 		return nil, err

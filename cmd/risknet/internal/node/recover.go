@@ -14,6 +14,7 @@ import (
 	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/config"
 )
 
 type recoverJSON struct {
@@ -196,7 +197,7 @@ func missingRecoverFlagError(info *node.RecoverInfo, o node.RecoverOptions) erro
 }
 
 func newClusterRecoverCommand() *cobra.Command {
-	var config string
+	var configFile string
 	var yes bool
 	var o node.RecoverOptions
 	cmd := &cobra.Command{
@@ -223,7 +224,7 @@ Either copy that node's data first with --fetch-from, or discard the extra data 
 		Example: "  risknet cluster recover --config /etc/risknet/node.yaml\n  risknet cluster recover --config /etc/risknet/node.yaml --yes\n  risknet cluster recover --config /etc/risknet/node.yaml --fetch-from n4 --yes",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			cfg, err := node.LoadConfig(config)
+			cfg, err := config.Load(configFile)
 			if err != nil {
 				return err
 			}
@@ -244,7 +245,7 @@ Either copy that node's data first with --fetch-from, or discard the extra data 
 			return missingRecoverFlagError(&info, o)
 		},
 	}
-	cmd.Flags().StringVar(&config, "config", "", "the node's configuration file (required)")
+	cmd.Flags().StringVar(&configFile, "config", "", "the node's configuration file (required)")
 	cmd.Flags().BoolVar(&yes, "yes", false, "make this node the only voter; without this flag, nothing is changed")
 	cmd.Flags().StringVar(&o.FetchFrom, "fetch-from", "",
 		"with --yes: first copy the data from the named `node`, which has more data")

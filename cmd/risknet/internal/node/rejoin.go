@@ -16,6 +16,7 @@ import (
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -172,7 +173,7 @@ such as exceptions and recorded decisions, stays in place. If the command is int
 		Example: "  risknet node rejoin --config /etc/risknet/node.yaml\n  risknet node rejoin --config /etc/risknet/node.yaml --yes",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			cfg, err := node.LoadConfig(configPath)
+			cfg, err := config.Load(configPath)
 			if err != nil {
 				return err
 			}

@@ -10,6 +10,7 @@ import (
 	"github.com/risknet/risknet/internal/format/backup"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/config"
 )
 
 func newNodeRestoreCommand() *cobra.Command {
@@ -117,7 +118,7 @@ func readManifest(path string) (*backup.Manifest, error) {
 }
 
 func restoreBackup(cmd *cobra.Command, configFile, path string, options node.RestoreOptions) error {
-	cfg, err := node.LoadConfig(configFile)
+	cfg, err := config.Load(configFile)
 	if err != nil {
 		return err
 	}

@@ -19,7 +19,7 @@ import (
 	rulescmd "github.com/risknet/risknet/cmd/risknet/internal/rules"
 	"github.com/risknet/risknet/cmd/risknet/internal/status"
 	"github.com/risknet/risknet/cmd/risknet/internal/try"
-	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/internal/access/identity"
 )
 
 // Titles of the command groups that topHelpGroupsByRole refers to.
@@ -34,9 +34,9 @@ const (
 // topHelpGroupsByRole lists, by role, the groups shown at the top of the help. The other groups follow in
 // the order of commandMap, which suits members.
 var topHelpGroupsByRole = map[string][]string{
-	node.RoleHub:      {startTitle, networkTitle, listsTitle},
-	node.RoleAuditor:  {startTitle, verifyTitle},
-	node.RoleOperator: {startTitle, toolsTitle},
+	identity.RoleHub:      {startTitle, networkTitle, listsTitle},
+	identity.RoleAuditor:  {startTitle, verifyTitle},
+	identity.RoleOperator: {startTitle, toolsTitle},
 }
 
 // A commandGroup is a heading of `risknet --help` with the commands below it.
@@ -66,12 +66,12 @@ func (entry commandEntry) rolesForVerb(verb string) string {
 // this order.
 func commandMap() []commandGroup {
 	const (
-		hub            = node.RoleHub
-		member         = node.RoleMember
-		reportingRoles = hub + " " + member                       // institutions that report listings
-		ownNodeRoles   = reportingRoles + " " + node.RoleOperator // work with their institution's own nodes
-		readingRoles   = reportingRoles + " " + node.RoleAuditor  // read the shared data
-		allRoles       = readingRoles + " " + node.RoleOperator
+		hub            = identity.RoleHub
+		member         = identity.RoleMember
+		reportingRoles = hub + " " + member                           // institutions that report listings
+		ownNodeRoles   = reportingRoles + " " + identity.RoleOperator // work with their institution's own nodes
+		readingRoles   = reportingRoles + " " + identity.RoleAuditor  // read the shared data
+		allRoles       = readingRoles + " " + identity.RoleOperator
 	)
 	return []commandGroup{
 		{startTitle, []commandEntry{
@@ -106,7 +106,7 @@ func commandMap() []commandGroup {
 		}},
 		{"Payments", []commandEntry{
 			{decision.NewInboxCommand, map[string]string{ownNodeRoles: "tail take done watch"}},
-			{decision.NewAlertsCommand, map[string]string{member + " " + node.RoleOperator: "tail"}},
+			{decision.NewAlertsCommand, map[string]string{member + " " + identity.RoleOperator: "tail"}},
 			{list.NewAttestCommand, map[string]string{ownNodeRoles: "add"}},
 			{report.NewReportCommand, map[string]string{reportingRoles: "close", hub: "earlier", readingRoles: "month"}},
 		}},
@@ -151,9 +151,9 @@ func commandMap() []commandGroup {
 			{
 				institution.NewInstitutionCommand,
 				map[string]string{
-					hub:                          "approve apply admit advance suspend purposes strike",
-					hub + " " + node.RoleAuditor: "names",
-					allRoles:                     "list request join code conformance",
+					hub:                              "approve apply admit advance suspend purposes strike",
+					hub + " " + identity.RoleAuditor: "names",
+					allRoles:                         "list request join code conformance",
 				},
 			},
 			{keys.NewSignCommand, nil},
@@ -166,7 +166,7 @@ func commandMap() []commandGroup {
 			{audit.NewAuditCommand, map[string]string{allRoles: "verify prove replay monitor evidence messages tail"}},
 		}},
 		{toolsTitle, []commandEntry{
-			{console.NewDeskCommand, map[string]string{member + " " + node.RoleOperator: "run backup"}},
+			{console.NewDeskCommand, map[string]string{member + " " + identity.RoleOperator: "run backup"}},
 			{keys.NewKeyCommand, map[string]string{hub: "rescue", allRoles: "new show list add retire seal protect"}},
 			{keys.NewCACommand, map[string]string{hub: "new sign issue revoke", allRoles: "request"}},
 			{newVersionCommand, nil},

@@ -10,12 +10,11 @@ import (
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/usecase/joining"
-	"github.com/risknet/risknet/node"
 )
 
 // WarnOfDroppedHosts warns if the holder's latest certificate has hosts that the next one lacks. A node rejects a
 // certificate without its recorded hosts, but cannot know which inner hosts its callers use.
-func WarnOfDroppedHosts(cmd *cobra.Command, caFile string, holder node.Identity, hosts []string) {
+func WarnOfDroppedHosts(cmd *cobra.Command, caFile string, holder identity.Identity, hosts []string) {
 	copies, _ := ReadCertificateCopies(caFile) // the copies are optional
 	copies = slices.DeleteFunc(copies, func(c IssuedCertificate) bool { return c.Identity != holder })
 	if len(copies) == 0 {

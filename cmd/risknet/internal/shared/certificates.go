@@ -18,11 +18,10 @@ import (
 	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/access/keyfile"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/node"
 )
 
 // ReadAuthority reads a CA from its two files.
-func ReadAuthority(ca, caKey string) (*node.Authority, error) {
+func ReadAuthority(ca, caKey string) (*identity.Authority, error) {
 	cert, err := os.ReadFile(ca)
 	if err != nil {
 		return nil, problem.Errorf("ca: %w; specify the network's CA certificate", err)
@@ -55,8 +54,8 @@ func SaveCertificateCopy(cmd *cobra.Command, caFile string, pemData []byte) {
 
 // IssuedCertificate is a certificate read from identity.IssuedDir.
 type IssuedCertificate struct {
-	node.Identity
-	node.Fingerprint
+	identity.Identity
+	identity.Fingerprint
 	cert *x509.Certificate
 }
 
@@ -78,11 +77,11 @@ func ReadCertificateCopies(caFile string) ([]IssuedCertificate, error) {
 		if err != nil {
 			return nil, err
 		}
-		id, err := node.IdentityOf(cert)
+		id, err := identity.FromCertificate(cert)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", file.Name(), err)
 		}
-		certs = append(certs, IssuedCertificate{id, node.FingerprintOf(cert), cert})
+		certs = append(certs, IssuedCertificate{id, identity.FingerprintOf(cert), cert})
 	}
 	return certs, nil
 }
@@ -98,10 +97,10 @@ func FilterValidCertificates(cmd *cobra.Command, c *client.Client, certs []Issue
 	if err != nil {
 		return nil, err
 	}
-	revokedKeys := map[node.Fingerprint]bool{}
+	revokedKeys := map[identity.Fingerprint]bool{}
 	for _, r := range revoked {
-		if len(r.Fingerprint) == len(node.Fingerprint{}) {
-			revokedKeys[node.Fingerprint(r.Fingerprint)] = true
+		if len(r.Fingerprint) == len(identity.Fingerprint{}) {
+			revokedKeys[identity.Fingerprint(r.Fingerprint)] = true
 		}
 	}
 	return slices.DeleteFunc(certs, func(issued IssuedCertificate) bool {

@@ -11,9 +11,9 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/node"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -130,7 +130,7 @@ func (n NamesByReporterID) ToListingJSON(l *apiv1.Listing) ListingJSON {
 }
 
 func ReporterNames(cmd *cobra.Command, c *client.Client) (NamesByReporterID, error) {
-	if role := c.Profile().Role(); role != node.RoleHub && role != node.RoleAuditor {
+	if role := c.Profile().Role(); role != identity.RoleHub && role != identity.RoleAuditor {
 		return nil, nil
 	}
 	institutionNames, err := client.LoadOpenings(cli.InstitutionNamesFile(cmd)) // real names and their salts

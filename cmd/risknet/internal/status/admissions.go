@@ -11,8 +11,8 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/i18n"
-	"github.com/risknet/risknet/node"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -29,7 +29,7 @@ type admissionJSON struct {
 
 // readAdmissions finds all of them for the hub, and else only the caller.
 func (s *statusJSON) readAdmissions(cmd *cobra.Command, c *client.Client, nodes []*apiv1.StatusRow) error {
-	if s.Role != node.RoleHub {
+	if s.Role != identity.RoleHub {
 		if command, missing := shared.NextStage(s.Institution, s.Stage); command != "" {
 			s.addAdmission(admissionJSON{Institution: s.Institution, Stage: s.Stage, missing: missing}, nodes)
 		}

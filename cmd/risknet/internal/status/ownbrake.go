@@ -8,13 +8,13 @@ import (
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
-	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/internal/access/identity"
 )
 
 // readBrakedOwnRules asks for the own rule set, which a node shows only to its own institution. The
 // inbox is not enough, because a person can close its entry while the rules stay braked.
 func (s *statusJSON) readBrakedOwnRules(cmd *cobra.Command, c *client.Client) {
-	if len(s.OwnNodes) == 0 || s.isGuest || s.Role == node.RoleAuditor {
+	if len(s.OwnNodes) == 0 || s.isGuest || s.Role == identity.RoleAuditor {
 		return
 	}
 	own, err := c.OwnRules(cmd.Context(), "")

@@ -19,8 +19,8 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/access/keyfile"
-	"github.com/risknet/risknet/node"
 )
 
 type statusJSON struct {
@@ -134,7 +134,7 @@ func showStatus(cmd *cobra.Command, c *client.Client) error {
 		cli.Note(cmd, "%s", warning)
 	}
 	shared.PrintAlarms(cmd, append(ownRows, hostRows...))
-	if out.Role == node.RoleHub {
+	if out.Role == identity.RoleHub {
 		shared.NoteWarningsAndCleanup(cmd, c, nil)
 	}
 	out.warnOfOwnControls(cmd)
@@ -195,7 +195,7 @@ func (s *statusJSON) readStage(ctx context.Context, c *client.Client) error {
 }
 
 func (s *statusJSON) readInbox(ctx context.Context, c *client.Client) error {
-	if s.Role == node.RoleAuditor {
+	if s.Role == identity.RoleAuditor {
 		return nil
 	}
 	groups := []waitingJSON{}
@@ -232,7 +232,7 @@ func countEntry(groups []waitingJSON, entry *apiv1.InboxEntry) []waitingJSON {
 }
 
 func (s *statusJSON) readDrafts(ctx context.Context, c *client.Client) error {
-	if s.Role != node.RoleHub || c.Profile().SigningKey == "" || keyfile.IsLocked(c.Profile().SigningKey) { // only a hub key can read drafts
+	if s.Role != identity.RoleHub || c.Profile().SigningKey == "" || keyfile.IsLocked(c.Profile().SigningKey) { // only a hub key can read drafts
 		return nil
 	}
 	drafts, err := c.Drafts(ctx)
