@@ -73,7 +73,10 @@ func ParseCommandDraft(text []byte) (*CommandDraft, error) {
 	if len(text) > maxDraftBytes {
 		return nil, problem.Errorf("is %d bytes long; the limit for a draft is %d", len(text), maxDraftBytes)
 	}
-	text = textform.AsUTF8(text)
+	text, err := textform.AsUTF8(text)
+	if err != nil {
+		return nil, err
+	}
 	var header struct {
 		Version int `json:"risknet_draft"`
 	}

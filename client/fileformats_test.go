@@ -20,10 +20,9 @@ func encodeText(t *testing.T, text string) map[string]string {
 		"UTF-8": text, "UTF-8 with a byte order mark": "\ufeff" + text, "UTF-8 with CR, LF": strings.ReplaceAll(text, "\n", "\r\n"), "UTF-8 with CR": strings.ReplaceAll(text, "\n", "\r"),
 	}
 	for name, encode := range map[string]func(string) (string, error){
-		"UTF-16":              unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder().String,
-		"UTF-16, big-endian":  unicode.UTF16(unicode.BigEndian, unicode.UseBOM).NewEncoder().String,
-		"UTF-16 without mark": unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM).NewEncoder().String,
-		"GB 18030":            simplifiedchinese.GB18030.NewEncoder().String,
+		"UTF-16":             unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder().String,
+		"UTF-16, big-endian": unicode.UTF16(unicode.BigEndian, unicode.UseBOM).NewEncoder().String,
+		"GB 18030":           simplifiedchinese.GB18030.NewEncoder().String,
 		"GB 18030 with CR, LF": func(s string) (string, error) {
 			return simplifiedchinese.GB18030.NewEncoder().String(strings.ReplaceAll(s, "\n", "\r\n"))
 		},
@@ -127,6 +126,7 @@ func TestRowReaderRejectsInvalidInput(t *testing.T) {
 	for text, want := range map[string]string{
 		"\n<!DOCTYPE html><html><body>503</body></html>\n": "web page",
 		"phone,delistd\n13800138000,\n":                    "if you mean delisted",
+		"p\x00h\x00o\x00n\x00e\x00\n\x00":                  "file: the file is UTF-16 without a byte order mark",
 		"first,second\n1,2\n":                              "is not a field",
 	} {
 		_, err := client.NewRowReader(strings.NewReader(text), client.RowOptions{Format: client.FormatCSV, Fields: client.ReportFields()})

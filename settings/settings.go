@@ -50,7 +50,7 @@ func Read(in io.Reader, limit int) ([]byte, error) {
 	if len(text) > limit {
 		return nil, problem.Errorf("exceeds the limit of %d bytes", limit)
 	}
-	return textform.AsUTF8(text), nil
+	return textform.AsUTF8(text)
 }
 
 // Decode fills a struct from the text of a YAML file. The yaml tags of the fields are the keys.

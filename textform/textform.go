@@ -1,93 +1,75 @@
-// Package textform recognises the encoding of a text, such as UTF-8, UTF-16 or GB 18030.
+// Package textform converts the text files that people save to UTF-8.
+//
+// A byte order mark decides the encoding. Without one, a text is UTF-8, unless it is invalid as UTF-8
+// and decodes cleanly as GB 18030, in which Chinese Excel saves files without a mark.
 package textform
 
 import (
 	"bytes"
+	"errors"
+	"regexp"
 	"unicode/utf8"
 
 	"golang.org/x/text/encoding"
 	"golang.org/x/text/encoding/simplifiedchinese"
 	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
+
+	"github.com/risknet/risknet/internal/problem"
 )
 
-// The encodings that are recognised.
+// The supported encodings.
 const (
 	UTF8    = "UTF-8"
 	UTF16   = "UTF-16"
 	GB18030 = "GB 18030"
 )
 
-// AsUTF8 converts a whole text to UTF-8, and removes the byte order mark that some editors write. A text in an
-// unknown encoding is returned unchanged. Line endings are preserved.
-func AsUTF8(text []byte) []byte {
-	_, decoder := Detect(text)
-	if decoder == nil {
-		return bytes.TrimPrefix(text, []byte("\xef\xbb\xbf"))
-	}
-	decoded, err := decoder.NewDecoder().Bytes(text)
+// errUnmarkedUTF16 reads as the rest of a sentence that starts with the file's name.
+var errUnmarkedUTF16 = problem.Errorf("is UTF-16 without a byte order mark; save it as UTF-8")
+
+var (
+	asciiInUTF16 = regexp.MustCompile(`\x00[\t-~]\x00`)
+	// Latin-1 often decodes as GB 18030 too, but only to characters in Latin words: João becomes Jo鉶.
+	outsideLatinWord = regexp.MustCompile(`(^|[^A-Za-z])[^[:ascii:]]([^A-Za-z]|$)`)
+)
+
+// AsUTF8 converts a whole text, and removes its byte order mark. Bytes that are invalid in a UTF-8 text
+// are left for the caller to reject.
+func AsUTF8(text []byte) ([]byte, error) {
+	_, decoder, err := Detect(text)
 	if err != nil {
-		return text
+		return nil, err
 	}
-	return decoded
+	decoded, _, err := transform.Bytes(decoder, text)
+	return decoded, err
 }
 
-// Detect guesses the encoding of a text from its first bytes. The decoder is nil for UTF-8 and for
-// unknown encodings.
-func Detect(head []byte) (name string, decoder encoding.Encoding) {
+// Detect returns the encoding of a text that begins with head, and a decoder for it. The last
+// character of head may be incomplete.
+func Detect(head []byte) (name string, decoder transform.Transformer, err error) {
+	byMark := unicode.BOMOverride(transform.Nop)
 	switch {
-	case bytes.HasPrefix(head, []byte("\xff\xfe")), isUTF16(head, 1):
-		return UTF16, unicode.UTF16(unicode.LittleEndian, unicode.UseBOM)
-	case bytes.HasPrefix(head, []byte("\xfe\xff")), isUTF16(head, 0):
-		return UTF16, unicode.UTF16(unicode.BigEndian, unicode.UseBOM)
-	case !isUTF8(head) && isGB18030(head):
-		return GB18030, simplifiedchinese.GB18030
+	case bytes.HasPrefix(head, []byte("\xff\xfe")), bytes.HasPrefix(head, []byte("\xfe\xff")):
+		return UTF16, byMark, nil
+	case bytes.HasPrefix(head, []byte("\ufeff")):
+		return UTF8, byMark, nil
+	case asciiInUTF16.Match(head[:min(len(head), 4096)]):
+		return "", nil, errUnmarkedUTF16
+	case isInvalidUTF8(head) && isCleanGB18030(head):
+		return GB18030, simplifiedchinese.GB18030.NewDecoder(), nil
 	default:
-		return UTF8, nil
+		return UTF8, transform.Nop, nil
 	}
 }
 
-// isUTF16 reports whether a text without a byte order mark looks like UTF-16, where one byte of
-// each ASCII character is zero. zeroByte is the position of that byte: 0 for big-endian, 1 for
-// little-endian.
-func isUTF16(head []byte, zeroByte int) bool {
-	head = head[:min(len(head), 4096)&^1]
-	count := 0
-	for i := zeroByte; i < len(head); i += 2 {
-		if head[i] == 0 && head[i^1] != 0 {
-			count++
-		}
-	}
-	return count > len(head)/4
+func isInvalidUTF8(head []byte) bool {
+	_, _, err := encoding.UTF8Validator.Transform(make([]byte, len(head)), head, false)
+	return errors.Is(err, encoding.ErrInvalidUTF8)
 }
 
-// isUTF8 reports whether head, the beginning of a text, is valid UTF-8. The last character may be
-// incomplete.
-func isUTF8(head []byte) bool {
-	for trim := 0; trim < utf8.UTFMax && trim <= len(head); trim++ {
-		if utf8.Valid(head[:len(head)-trim]) {
-			return true
-		}
-	}
-	return false
-}
-
-// isGB18030 reports whether a text is probably GB 18030. All non-ASCII bytes must form valid pairs,
-// and most pairs must be in the common GB 2312 range, where both bytes are non-ASCII. The second
-// condition rules out Latin-1 text.
-func isGB18030(head []byte) bool {
-	commonPairs, otherPairs := 0, 0
-	for i := 0; i < len(head)-1; i++ {
-		switch first, second := head[i], head[i+1]; {
-		case first < utf8.RuneSelf:
-			continue
-		case first == 0x80 || first == 0xff || second < 0x30 || second == 0x7f || second == 0xff:
-			return false
-		case second >= 0xa1:
-			commonPairs++
-		default:
-			otherPairs++
-		}
-		i++
-	}
-	return commonPairs > 4*otherPairs
+func isCleanGB18030(head []byte) bool {
+	text := make([]byte, 3*len(head))
+	n, _, _ := simplifiedchinese.GB18030.NewDecoder().Transform(text, head, false)
+	return !bytes.ContainsRune(text[:n], utf8.RuneError) && outsideLatinWord.Match(text[:n])
 }

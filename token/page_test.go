@@ -53,9 +53,9 @@ var kindDocs = []kindDoc{
 		{"6222020012345678", ""}, {"GB00WEST12345698765432", ""}}},
 	{kind: risk.KindPerson, zh: "个人", form: "`CN-ID/number` (GB 11643), `country/document/number`, or `name/full name` with its words in alphabetical order", placeholders: []string{"name/unknown"}, examples: []example{
 		{"cn-id/110105 19491231 002x", "CN-ID/11010519491231002X"}, {"CN/ID/11010519491231002X", "CN-ID/11010519491231002X"}, {"fr/passport/12 ab-34567", "FR/PASSPORT/12AB34567"},
-		{"11010519491231002X", "CN-ID/11010519491231002X"}, {"CN-ID/110105491231002", "CN-ID/11010519491231002X"}, {"HK/ID/A123456(3)", "HK/ID/A1234563"}, {"name/ZHANG, San", "name/san zhang"}, {"name/San Zhang", "name/san zhang"}, {"name/张三", "name/张三"}, {"CN-ID/110105194912310021", ""}, {"Zhang San", ""}}},
+		{"11010519491231002X", "CN-ID/11010519491231002X"}, {"CN-ID/110105491231002", "CN-ID/11010519491231002X"}, {"HK/ID/A123456(3)", "HK/ID/A1234563"}, {"name/ZHANG, San", "name/san zhang"}, {"name/San Zhang", "name/san zhang"}, {"name/张三", "name/张三"}, {"name/M黮ler", ""}, {"CN-ID/110105194912310021", ""}, {"Zhang San", ""}}},
 	{kind: risk.KindCompany, zh: "企业", form: "18-character credit code (统一社会信用代码, GB 32100), `country/register/number`, or `name/full name`", alsoLookedUp: "the agent with the same value", placeholders: []string{"name/无"}, examples: []example{
-		{"91350100 m000100y-43", "91350100M000100Y43"}, {"gb / companies house / 0123-4567", "GB/COMPANIES HOUSE/01234567"}, {"name/示例（上海）有限公司", "name/示例(上海)有限公司"}, {"name/Example Co., Ltd.", "name/example co ltd"},
+		{"91350100 m000100y-43", "91350100M000100Y43"}, {"gb / companies house / 0123-4567", "GB/COMPANIES HOUSE/01234567"}, {"name/示例（上海）有限公司", "name/示例(上海)有限公司"}, {"name/Example Co., Ltd.", "name/example co ltd"}, {"name/TCL科技Ltd", "name/tcl科技ltd"}, {"name/A和B商行", "name/a和b商行"},
 		{"91350100M000100Y44", ""}, {"GB/1234", ""}}},
 	{kind: risk.KindAgent, zh: "外包服务机构", form: "same as company", alsoLookedUp: "the company with the same value", placeholders: []string{"name/无"}, examples: []example{{"91350100m000100y43", "91350100M000100Y43"}, {"1234", ""}}},
 	{kind: risk.KindMerchant, zh: "商户", form: "`acquirer/merchant number`, in uppercase", alsoLookedUp: "the same number under [each code of its acquirer](#codes-of-institutions)", placeholders: []string{"48021000/0"}, examples: []example{

@@ -22,6 +22,7 @@ var (
 	errIDDate     = newIdentifierError("is a Chinese identity number with an impossible date of birth; check digits 7 to 14")
 	errIDCheck    = newIdentifierError("is a Chinese identity number with an incorrect check character (GB 11643); check the characters")
 	errName       = newIdentifierError("is a name without a letter; use the format name/full name")
+	errMisread    = newIdentifierError("is a name with a Chinese character inside a Latin word; save the file that it came from as UTF-8")
 
 	errCompanyForm  = newIdentifierError("is not in a known format; use an 18-character credit code, country/register/number or name/full name")
 	errCompanyChar  = newIdentifierError("is a credit code with an invalid character (such as I, O, S, V or Z); check the characters")
@@ -126,7 +127,24 @@ func normaliseFullName(raw string) (string, error) {
 	if !strings.ContainsFunc(name, unicode.IsLetter) {
 		return "", errName
 	}
+	if hasHanInLatinWord(name) {
+		return "", errMisread
+	}
 	return namePrefix + name, nil
+}
+
+// hasHanInLatinWord finds Latin-1 text that was read as GB 18030, which turns Müller into M黮ler. The
+// words for "and" may stand between Latin letters.
+func hasHanInLatinWord(name string) bool {
+	isLetter := func(r rune) bool { return 'a' <= r && r <= 'z' }
+	var before, middle rune
+	for _, after := range name {
+		if isLetter(before) && isLetter(after) && unicode.Is(unicode.Han, middle) && !strings.ContainsRune("和与與及", middle) {
+			return true
+		}
+		before, middle = middle, after
+	}
+	return false
 }
 
 // dropInvisible is a mapping for strings.Map that removes invisible characters.

@@ -54,8 +54,7 @@ var (
 	}
 )
 
-// Open detects the encoding of a file and returns a reader for its text. An unknown encoding is
-// treated as UTF-8.
+// Open detects the encoding of a file and returns a reader for its text.
 func Open(in io.Reader) (*Text, error) { return open(in, "", false, nil) }
 
 // open opens a file. In a workbook, it opens the named sheet, or the first sheet that has a table
@@ -79,14 +78,17 @@ func open(in io.Reader, sheet string, isBlacklist bool, isKnownTitle func(title 
 	case bytes.HasPrefix(head, xlsxMagic):
 		return openSheet(raw, sheet, isBlacklist, isKnownTitle)
 	}
-	name, decoder := textform.Detect(head)
+	name, decoder, err := textform.Detect(head)
+	if err != nil {
+		return nil, problem.Errorf("file: the file %w", err)
+	}
 	text := &Text{Reader: raw, Encoding: name}
 	for bytes.HasPrefix(head, utf8BOM) { // some programs write the byte order mark twice
 		_, _ = raw.Discard(len(utf8BOM))
 		head = head[len(utf8BOM):]
 	}
-	if decoder != nil {
-		text.Reader = bufio.NewReaderSize(transform.NewReader(raw, decoder.NewDecoder()), minBuffer)
+	if name != textform.UTF8 {
+		text.Reader = bufio.NewReaderSize(transform.NewReader(raw, decoder), minBuffer)
 		_, _ = text.Peek(1)
 		head, _ = text.Peek(text.Buffered())
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/risknet/risknet/console/internal/signing"
 	"github.com/risknet/risknet/console/internal/web"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/rules"
 	"github.com/risknet/risknet/textform"
 )
@@ -62,12 +63,16 @@ func (h *Handlers) editPage(pc *web.Page) error {
 	return pc.Render(http.StatusOK, "edit.html", "Edit rules", web.URL("rules/edit", pc.URL.Query()), h.newEditView(source))
 }
 
-func submittedSource(pc *web.Page) []byte {
+func submittedSource(pc *web.Page) ([]byte, error) {
 	source := pc.File.Content
 	if len(source) == 0 {
 		source = []byte(pc.PostForm.Get("source"))
 	}
-	return bytes.ReplaceAll(textform.AsUTF8(source), []byte("\r\n"), []byte("\n")) // browsers send CRLF
+	source, err := textform.AsUTF8(source)
+	if err != nil {
+		return nil, problem.Errorf("file: the file %w", err)
+	}
+	return bytes.ReplaceAll(source, []byte("\r\n"), []byte("\n")), nil // browsers send CRLF
 }
 
 // editRules compiles a rule set, then runs a trial or publishes it. If the text has errors, it
@@ -76,7 +81,11 @@ func (h *Handlers) editRules(pc *web.Page) error {
 	if err := h.refuseOutdatedText(pc); err != nil {
 		return err
 	}
-	page, program, err := h.compileSource(pc, submittedSource(pc))
+	source, err := submittedSource(pc)
+	if err != nil {
+		return err
+	}
+	page, program, err := h.compileSource(pc, source)
 	if err != nil {
 		return err
 	}

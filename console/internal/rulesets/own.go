@@ -57,7 +57,8 @@ func (h *Handlers) showOwnRules(pc *web.Page, formErr error) error {
 		page.After = pc.PostForm.Get("after")
 	}
 	page.MayStop = pc.PostForm.Get("may_stop")
-	page.Source = cmp.Or(string(submittedSource(pc)), string(status.Source))
+	submitted, _ := submittedSource(pc) // formErr reports a file that cannot be read
+	page.Source = cmp.Or(string(submitted), string(status.Source))
 	page.Error = pc.ExplainError(page.addProblems(pc, formErr))
 	if program, err := rules.CompileOwn(status.Source); err == nil {
 		for _, r := range program.Rules() {
@@ -83,7 +84,11 @@ func (h *Handlers) showOwnRules(pc *web.Page, formErr error) error {
 
 func (h *Handlers) planOwnChange(pc *web.Page) (plan *usecase.OwnRulesPlan, err error) {
 	form := pc.PostForm
-	request := usecase.ChangeOwnRules{After: form.Get("after"), Set: form.Get("set"), Source: submittedSource(pc), Now: pc.Now()}
+	source, err := submittedSource(pc)
+	if err != nil {
+		return nil, err
+	}
+	request := usecase.ChangeOwnRules{After: form.Get("after"), Set: form.Get("set"), Source: source, Now: pc.Now()}
 	switch {
 	case request.Set != "":
 		request.Action = usecase.OwnRulesRollBack
@@ -164,7 +169,10 @@ func describeOwnModes(pc *web.Page, source []byte) []string {
 
 // previewOwnRules shows the editor, a trial of the rules, or their changes.
 func (h *Handlers) previewOwnRules(pc *web.Page) error {
-	source := submittedSource(pc)
+	source, err := submittedSource(pc)
+	if err != nil {
+		return err
+	}
 	switch pc.PostForm.Get("do") {
 	case "check":
 		_, err := rules.CompileOwn(source)

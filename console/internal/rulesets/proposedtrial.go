@@ -43,9 +43,13 @@ func (h *Handlers) tryProposed(pc *web.Page, change *usecase.OwnRulesPlan) (*web
 	request := &apiv1.TryRulesRequest{
 		Source: change.Source, Own: true, FromMs: pc.Now().AddDate(0, 0, -proposedTrialDays).UnixMilli(), Seconds: proposedTrialSeconds,
 	}
-	beginsInShadow := pc.PostForm.Get("shadow") != "" && len(submittedSource(pc)) > 0
+	source, err := submittedSource(pc)
+	if err != nil {
+		return nil, err
+	}
+	beginsInShadow := pc.PostForm.Get("shadow") != "" && len(source) > 0
 	if beginsInShadow {
-		request.Source = submittedSource(pc)
+		request.Source = source
 	}
 	maxAge := proposedTrialMaxAge
 	if trial.Value().err != nil {
