@@ -3,7 +3,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>io.github.risknet</groupId>
   <artifactId>risknet-parent</artifactId>
-  <version>0.8.0</version>
+  <version>0.9.0</version>
   <packaging>pom</packaging>
   <description>The libraries of risknet. They run on Java 8, and need JDK 17 to be built.</description>
   <licenses>

@@ -20,7 +20,7 @@ func checkLibraryVersions(source, tag string) error {
 			return err
 		}
 		if !strings.Contains(string(text), fmt.Sprintf(file.line, version)) {
-			return fmt.Errorf("%s has another version than %s; set it in all of sdk, then commit and tag again", file.name, version)
+			return fmt.Errorf("%s has another version than %s; run .ci/set-version %s, then commit and tag again", file.name, version, tag)
 		}
 	}
 	return nil

@@ -4,7 +4,7 @@
   <parent>
     <groupId>io.github.risknet</groupId>
     <artifactId>risknet-parent</artifactId>
-    <version>0.8.0</version>
+    <version>0.9.0</version>
   </parent>
   <artifactId>risknet-spring-boot-starter</artifactId>
   <description>Properties, health and metrics of risknet for Spring Boot 2.7, 3 and 4.</description>
