@@ -177,6 +177,19 @@ const (
 	MaxRuleNodes = 256
 )
 
-// ProtocolVersion is the newest protocol version that this program supports. Protocol 12 was
-// released with v0.8.0, and must not change. A new command or record belongs to protocol 13.
+// ProtocolVersion is the newest protocol version that this program supports. A released protocol never
+// changes, so a new command or record belongs to protocol 13. The versions add:
+//
+//	 1  institutions, keys, nodes, listings, rule sets and token keys
+//	 2  staged onboarding, suspended listings, revoked certificates, policies, lifetimes, feedback, protections
+//	 3  normalized identifiers, institution codes, cases, and reasons for lifting
+//	 4  new keys for a hub that has lost its keys; undoing an institution's suspension
+//	 5  two signers for a new rule set, and turning off single rules
+//	 6  complaints, and erasing listings
+//	 7  products, and hashes of closed days
+//	 8  undoing imports, extending many listings at once, staged rule sets, cases at rest, links
+//	 9  paid counters, limits in the hub's rules, compressed imports, errors that expire
+//	10  counters of declines, frauds and refunds in the hub's rules
+//	11  duties and caps, rulings that hold until there is new evidence, witnesses
+//	12  advice that the caller can act on, and listings for onboarding that do not fade
 const ProtocolVersion uint32 = 12
