@@ -140,6 +140,9 @@ func (a *Application) Send(ctx context.Context, author *Author) (*apiv1.Receipt,
 		return nil, problem.Errorf("application: the draft was created with hub key %s, but this profile signs with %s; ask whoever created the draft to send it, or create a new draft",
 			joinIDs(draftKeyIDs), joinIDs(ownKeyIDs))
 	}
+	if err := author.verifyMaySign(ctx, params); err != nil {
+		return nil, err
+	}
 	signed, err := author.signHeader(a.Header, nil)
 	if err != nil {
 		return nil, err

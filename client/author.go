@@ -32,6 +32,9 @@ type Submitter interface {
 
 // Author signs commands for an institution. It resends each command until the outcome is known.
 // Network is the id of the network, and Reporter is the id under which the institution reports.
+//
+// If the network's protocol is older than [OldestWritableProtocol], an Author from [NewAuthor] or [NewCosigner]
+// signs only the raise of the protocol, and repairs of keys, nodes, certificates and time.
 type Author struct {
 	Network  risk.Hash
 	Reporter risk.ID
@@ -49,8 +52,12 @@ type Author struct {
 	Retrying func(error)
 	// Outbox, if set, is a file that records every command for later audits.
 	Outbox *Outbox
+	// AllowsOldProtocol lets the author sign any command under any protocol. It is for tests that
+	// write an old ledger.
+	AllowsOldProtocol bool
 
-	draftWriter *draftWriter // set if commands go to a draft; see [Author.Drafting]
+	draftWriter *draftWriter  // set if commands go to a draft; see [Author.Drafting]
+	gate        *protocolGate // nil if the protocol needs no check
 }
 
 const (
@@ -75,13 +82,16 @@ func NewAuthor(ctx context.Context, c *Client) (*Author, error) {
 		return nil, problem.Errorf("network: the node has not joined a network yet; wait until it has")
 	}
 	a := &Author{Network: risk.Hash(network.NetworkId), Reporter: reporter, Keys: keys, To: c}
+	if network.Protocol < OldestWritableProtocol {
+		a.gate = &protocolGate{node: c}
+	}
 	a.Outbox, err = c.outbox()
 	return a, err
 }
 
 // Do signs a command and sends it. If the network refuses the command, Do returns the receipt and a [RefusedError].
 func (a *Author) Do(ctx context.Context, params risk.Params, items []risk.Item, bodies []risk.Body) (*apiv1.Receipt, error) {
-	signed, err := a.Sign(params, items, bodies)
+	signed, err := a.sign(ctx, params, items, bodies)
 	if err != nil {
 		return nil, err
 	}
@@ -100,6 +110,13 @@ func (a *Author) Do(ctx context.Context, params risk.Params, items []risk.Item, 
 // phone numbers, in the command's free-text fields. It omits a listing's reference that contains a
 // labelled personal number; an [Importer] masks such a reference instead.
 func (a *Author) Sign(params risk.Params, items []risk.Item, bodies []risk.Body) (*risk.Signed, error) {
+	return a.sign(context.Background(), params, items, bodies) // the client limits the time of a query
+}
+
+func (a *Author) sign(ctx context.Context, params risk.Params, items []risk.Item, bodies []risk.Body) (*risk.Signed, error) {
+	if err := a.verifyMaySign(ctx, params); err != nil {
+		return nil, err
+	}
 	params = maskParams(params)
 	items, bodies, err := maskBodies(items, bodies)
 	if err != nil {

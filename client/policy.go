@@ -152,44 +152,70 @@ const (
 	lastStopRecordProtocol  = 7
 )
 
-// RaiseProtocol activates a protocol version and then adds the record that stops old programs; see
-// [risk.StopOlderPrograms]. It returns the receipt of the last command.
+// RaiseProtocol raises the network's protocol to version, with one command for each version in between.
+// On the way it adds the record that stops old programs; see [risk.StopOlderPrograms]. It returns the
+// receipt of the last command. If sender writes a draft, all commands go into that draft.
 //
-// If the version is already active but the record is missing, for example after an interruption, it
-// adds just the record.
+// After an interruption, call it again: it continues from the active version. If version is already
+// active, it adds just a missing record, or returns the network's refusal.
 func RaiseProtocol(ctx context.Context, node *Client, sender Sender, version uint32) (*apiv1.Receipt, error) {
 	network, err := node.Network(ctx)
 	if err != nil {
 		return nil, err
 	}
-	command := &risk.RaiseProtocol{Version: version}
-	var raiseReceipt *apiv1.Receipt
-	var raiseErr error
-	if network.Protocol < version {
-		if raiseReceipt, raiseErr = sender.Do(ctx, command, nil, nil); raiseErr != nil && !isAddedToDraft(raiseErr) {
-			return nil, raiseErr
-		}
+	// No step can be undone, so a mistyped version must fail before the first one.
+	if version > risk.ProtocolVersion && version > network.Protocol+1 {
+		return nil, problem.Usage.Errorf("raise: this program supports protocol versions up to %d; specify one of these, or upgrade risknet", risk.ProtocolVersion)
 	}
-	protocol := max(network.Protocol, version)
-	if protocol >= firstStopRecordProtocol && protocol <= lastStopRecordProtocol {
+	steps, err := planRaise(ctx, node, network.Protocol, version)
+	if err != nil {
+		return nil, err
+	}
+	return sendRaise(ctx, sender, steps)
+}
+
+// planRaise returns the commands that take a network from the active protocol to the target.
+func planRaise(ctx context.Context, node *Client, active, target uint32) ([]risk.Params, error) {
+	var steps []risk.Params
+	for version := active + 1; version <= target; version++ {
+		steps = append(steps, &risk.RaiseProtocol{Version: version})
+	}
+	// The stop record comes as early as the protocol allows, because the raise may be interrupted.
+	recordProtocol := max(active, min(target, firstStopRecordProtocol))
+	if recordProtocol >= firstStopRecordProtocol && recordProtocol <= lastStopRecordProtocol {
 		// The stop record takes the form of an update to the directory of institution codes. If the
 		// directory is still at version 0, the record is missing.
 		codes, err := node.InstitutionCodes(ctx)
-		var receipt *apiv1.Receipt
-		if err == nil && codes.Version == 0 {
-			receipt, err = sender.Do(ctx, risk.StopOlderPrograms(), nil, nil)
+		if err != nil {
+			return nil, err
 		}
+		if codes.Version == 0 {
+			steps = slices.Insert(steps, int(recordProtocol-active), risk.Params(risk.StopOlderPrograms()))
+		}
+	}
+	if len(steps) == 0 { // the target is already active, so the network will refuse
+		steps = append(steps, &risk.RaiseProtocol{Version: target})
+	}
+	return steps, nil
+}
+
+// sendRaise sends the steps in order, and returns the result of the last one.
+func sendRaise(ctx context.Context, sender Sender, steps []risk.Params) (receipt *apiv1.Receipt, err error) {
+	hasChanged := false
+	for i, step := range steps {
+		receipt, err = sender.Do(ctx, step, nil, nil)
+		isDoneAlready := receipt.GetResult() == risk.NothingToDo.String() // by a concurrent or interrupted run
 		switch {
-		case err != nil && !isAddedToDraft(err):
-			return nil, problem.Errorf("protocol %d is in force, but the record that stops old programs (protocols 1 and 2) may be missing; run the same command again: %w", protocol, err)
-		case receipt != nil || err != nil:
+		case err == nil:
+			hasChanged = true
+		case isAddedToDraft(err), isDoneAlready && i < len(steps)-1:
+		case hasChanged && !isDoneAlready:
+			return nil, problem.Errorf("raise: stopped after %d of %d steps; run the same command again to continue: %w", i, len(steps), err)
+		default:
 			return receipt, err
 		}
 	}
-	if network.Protocol < version {
-		return raiseReceipt, raiseErr
-	}
-	return sender.Do(ctx, command, nil, nil) // the version is already active, so the network will refuse
+	return receipt, err
 }
 
 // Lives returns how long listings may live, by risk code. otherDays is the limit in days for all

@@ -34,7 +34,7 @@ func (e *Explainer) explainSettings(ctx context.Context, effect *Effect, params 
 		effect.Warnings = append(effect.Warnings, warnings...)
 		effect.addHarm(err)
 	case *risk.RaiseProtocol:
-		effect.addEffect("raises the network from protocol %d to %d: nodes that do not support the new protocol will stop, and the change cannot be undone", e.network.Protocol, p.Version)
+		effect.addEffect("raises the network from protocol %d to %d: nodes that do not support the new protocol will stop, and the change cannot be undone", max(e.network.Protocol+1, p.Version)-1, p.Version) // a draft can have several steps
 		effect.addHarm(VerifyNodesSupportProtocol(ctx, e.node, p.Version))
 	case *risk.SetPolicy:
 		return e.explainPolicy(ctx, effect, &p.Policy)

@@ -21,8 +21,12 @@ func newClusterProtocolCommand() *cobra.Command {
 		Use:   "protocol [--raise N]",
 		Short: "Show or raise the network's protocol version",
 		Long: `Shows the protocol version that all nodes of the network use. With --raise, the hub moves the
-network to the next version, one version at a time. The required number of the hub's keys (usually
-two) must sign. The version can never be lowered again.
+network to a newer version, through all versions in between. The required number of the hub's keys
+(usually two) must sign. The version can never be lowered again. If the command is interrupted, run
+it again.
+
+Below protocol 12, a network answers checks, but risknet signs only the raise and repairs of keys,
+nodes, certificates and time.
 
 Before you raise the version, upgrade risknet on every node. A node whose program does not support
 the new version stops, and continues only after you upgrade it. The command therefore asks every
@@ -33,10 +37,10 @@ it. Below protocol 8, the mark stops only the releases that support nothing newe
 From protocol 8 on, it stops all releases that support nothing newer than protocol 7. Early
 releases raised the version without adding the mark. To add a missing mark, pass the current version
 to --raise. See docs/operate/upgrade.md.`,
-		Example: "  risknet cluster protocol\n  risknet --profile hub.yaml cluster protocol --raise 2 --yes",
+		Example: "  risknet cluster protocol\n  risknet --profile hub.yaml cluster protocol --raise 12 --yes",
 		Args:    cobra.NoArgs,
 	}
-	raise := cmd.Flags().Uint32("raise", 0, "raise the protocol to this version, which is the current version plus 1")
+	raise := cmd.Flags().Uint32("raise", 0, "raise the protocol to this version, through all versions in between")
 	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation")
 	anyway := cmd.Flags().Bool("anyway", false, "raise the version even if some nodes do not support it or are down")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
