@@ -15,7 +15,6 @@ import (
 // file of accounts would lift the cards that the same source lists in another file.
 
 const (
-	addedCardsProtocol = 11
 
 	// UnionPay's range 81 is left out, because corporate account numbers begin with these digits too.
 	unionPayPrefix    = "62"
@@ -57,7 +56,7 @@ func (run *importRun) addAccountCard(report *Report, parts []casePart) []casePar
 	case !isCard, named >= 0 && parts[named].subject.Value == card.Value:
 	case named >= 0:
 		run.count(&run.result.WithOtherCard)
-	case !run.canAddCards():
+	case !run.Cases:
 		run.count(&run.result.UnsupportedCards)
 	default:
 		part := run.newCasePart(report, card)
@@ -65,12 +64,6 @@ func (run *importRun) addAccountCard(report *Report, parts []casePart) []casePar
 		return append(parts, part)
 	}
 	return parts
-}
-
-// canAddCards reports whether the destination accepts added cards. An own list does under any protocol.
-func (run *importRun) canAddCards() bool {
-	_, isOwnList := run.Standing.(optional.StagingExporter)
-	return run.Cases && (isOwnList || run.Keys == nil || run.Keys.hasAddedCards)
 }
 
 // stageAccountCard lets an own list keep the added card of an account whose row is rejected.

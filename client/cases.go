@@ -14,12 +14,6 @@ import (
 // A record with several identifiers is reported as a case: a group of listings that end together.
 // There is one listing per identifier. See package risk.
 
-// CasesProtocol is the first protocol version that supports cases.
-const CasesProtocol = 3
-
-// SourcesProtocol is the first protocol version that records where an imported listing came from.
-const SourcesProtocol = 3
-
 var errTwoIdentifiers = problem.Errorf("the record has two identifiers; specify only one, or ask the hub to raise the network's protocol to 3 (risknet cluster protocol), " +
 	"which can report both as one case")
 
@@ -95,9 +89,7 @@ func (run *importRun) addCase(rows *RowReader, row Row, report *Report) error {
 		return nil
 	}
 	run.countUnnamedCode(report.Item.Code)
-	if err := run.validateType(report); err != nil {
-		return run.reject(row, err)
-	}
+	run.countAmbiguousType(report)
 	for _, s := range subjects {
 		if err := run.refuseSpreadsheetRounding(s, &row); err != nil {
 			run.recordUnreadableRow(rows, row)

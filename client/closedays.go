@@ -44,9 +44,6 @@ func CloseDays(
 	if err := validateDays(days, now); err != nil {
 		return nil, err
 	}
-	if err := validateWalletNames(ctx, node, days); err != nil {
-		return nil, err
-	}
 	readers, err := readersOfFigures(ctx, node)
 	if err != nil {
 		return nil, err
@@ -143,21 +140,6 @@ func validateDays(days []figures.Day, now time.Time) error {
 		return problem.Errorf("time: there are payments from %s, more than %d days ago; correct the time column, or remove those payments", first, maxDayAge)
 	}
 	return nil
-}
-
-// validateWalletNames rejects wallet names until the network's protocol guarantees that every
-// reader supports them.
-func validateWalletNames(ctx context.Context, node FigureNode, days []figures.Day) error {
-	index := slices.IndexFunc(days, func(d figures.Day) bool { return d.HasWallets() })
-	if index < 0 {
-		return nil
-	}
-	network, err := node.Network(ctx)
-	if err == nil && network.Protocol < risk.FirstProtocolWithWalletNames {
-		err = problem.Errorf("%s: wallet names need protocol %d, but the network uses %d; omit the names, or ask the hub to raise the protocol",
-			days[index].Date, risk.FirstProtocolWithWalletNames, network.Protocol)
-	}
-	return err
 }
 
 // saltBytes is the size of the salt in a day's hash.

@@ -21,13 +21,11 @@ type earlierListing struct {
 	expiry     int64
 	sourceDate int64
 	reportedAt int64
-	advice     risk.Advice
 	decision   decided.Decision
-	ruling     string // see package rulingstate; always None before protocol 11
+	ruling     string // see package rulingstate
 	complaint  string // the ID of the newest one
 	content    uint64 // see hashContent; only of a listing that may move
 	isFalse    bool   // lifted as a false report
-	isVictim   bool
 	isCurrent  bool
 }
 
@@ -57,7 +55,7 @@ func (run *importRun) indexListing(index *earlierListings, l *apiv1.Listing) err
 	e := earlierListing{
 		id: id, report: id, size: uint8(max(1, len(l.Identifiers))),
 		origin: stored.origin, source: stored.origin, expiry: l.ExpiresAtMs, sourceDate: l.SourceDateMs,
-		decision: decided.Of(l, now), isVictim: l.Role == risk.CaseRoleVictim.String(), isCurrent: !decided.HasEnded(l, now),
+		decision: decided.Of(l, now), isCurrent: !decided.HasEnded(l, now),
 		reportedAt: l.ReportedAtMs, complaint: l.Complaint, isFalse: l.State == risk.LiftedError.String(),
 	}
 	if current, isFormer := run.sources[e.origin]; isFormer {
@@ -69,18 +67,13 @@ func (run *importRun) indexListing(index *earlierListings, l *apiv1.Listing) err
 			return err
 		}
 	}
-	if e.decision == decided.Capped {
-		if e.advice, err = risk.ParseAdvice(l.Advice); err != nil {
-			return err
-		}
-	}
 	isOld := risk.Epoch(l.Epoch) != run.Keys.ring.Newest() || e.origin != e.source
 	if e.isCurrent && (isOld || index.hasOlderForm) {
 		item, body, _ := itemAndBody(l) // an unknown value makes it differ
 		e.content = hashContent(item.Level, body)
 	}
 	copy(e.plainToken[:], l.PlainToken)
-	if l.Ruling != rulingstate.None && run.Keys.keepsRulings {
+	if l.Ruling != rulingstate.None {
 		e.ruling = l.Ruling
 		index.addRuling(stored, e)
 	}

@@ -117,12 +117,11 @@ func validateEarlierTotals(
 		return err
 	case node.Profile().Reporter != network.Hub:
 		return problem.Errorf("profile: only the hub can enter earlier totals; use the hub's profile")
-	case network.Protocol < risk.FirstProtocolWithEarlierTotals:
-		return problem.Errorf("network: earlier totals need protocol %d, but the network uses %d; %s", risk.FirstProtocolWithEarlierTotals, network.Protocol,
-			problem.Remedy("raise the protocol with risknet cluster protocol --raise %d",
-				"ask the hub's operator to raise the protocol to %d", risk.FirstProtocolWithEarlierTotals))
 	case len(totals.Figures) == 0:
 		return problem.Errorf("file: no payments were found; add a row for each rail and channel")
+	}
+	if err := RequireWritable(network.Protocol); err != nil {
+		return err
 	}
 	if err := totals.Validate(); err != nil {
 		return err

@@ -235,9 +235,6 @@ func (run *importRun) sendExtension(buffer *importBuffer, command *risk.Extend, 
 		default:
 			run.result.Unchanged++
 		}
-		if outcome.Status != risk.Refused.String() {
-			run.result.recordExisting(l.id())
-		}
 		if outcome.Suspended {
 			run.result.Suspended++
 		}

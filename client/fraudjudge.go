@@ -237,11 +237,11 @@ func (c *fraudCase) leaveOutBelowThresholds(v verdict) {
 	c.newestLine(true).setBlame(i18n.Textf("{fraud cause}%s; %s", v.reason.Text(), v.count.Text()))
 }
 
-// mayReviseUnderOldKey reports whether the run may send a record for a listing under an older token key. From
-// protocol 11 on, a cap is no obstacle: the importer keeps the old token, and the network compares the evidence.
+// mayReviseUnderOldKey reports whether the run may send a record for a listing under an older token key.
+// A cap is no obstacle: the importer keeps the old token, and the network compares the evidence.
 func (j *fraudJudge) mayReviseUnderOldKey(l *apiv1.Listing) bool {
 	decision := decided.Of(l, time.UnixMilli(j.now))
-	return decision == decided.None || decision == decided.Capped && j.keys.keepsRulings
+	return decision == decided.None || decision == decided.Capped
 }
 
 // hasWithdrawnEvidence reports whether the current listing supersedes a ruling, but its last fraud was withdrawn
@@ -264,9 +264,7 @@ func (j *fraudJudge) hasNews(c *fraudCase, v verdict) bool {
 // hasAllFrauds reports whether the frauds behind the current listing can all be seen.
 func (j *fraudJudge) hasAllFrauds(c *fraudCase) bool {
 	first, last := c.current.OccurredFromMs, c.current.OccurredToMs
-	// Before protocol 11, one of our nodes may run a release that deletes findings with their decisions.
-	hasAllFindings := j.keys.keepsRulings || j.evidence.search.CompleteFromMs <= first
-	return j.evidence.hasAllNodes() && hasAllFindings && c.isStored(first) && c.isStored(last)
+	return j.evidence.hasAllNodes() && c.isStored(first) && c.isStored(last)
 }
 
 func (j *fraudJudge) report(c *fraudCase, v verdict) {

@@ -32,7 +32,7 @@ type contestedPayee struct {
 
 // WitnessStatements returns a statement for each reported payee at which [FraudFinder.Choose] found undisputed
 // payers, and which we do not accuse. Send them in [risk.Testimony] commands, after the reports. There are none
-// before protocol 11, or if the user chose the risk type or the tier. An error does not affect the reports.
+// if the user chose the risk type or the tier. An error does not affect the reports.
 func (f *FraudFinder) WitnessStatements() ([]risk.WitnessStatement, error) {
 	if err := f.testimony.err; err != nil {
 		return nil, fmt.Errorf("look for payers at reported payees: %w", err)
@@ -43,7 +43,7 @@ func (f *FraudFinder) WitnessStatements() ([]risk.WitnessStatement, error) {
 // watchContestedPayees selects the payees that may need our testimony.
 func (f *FraudFinder) watchContestedPayees(ctx context.Context) {
 	f.testimony, f.watched = fraudTestimony{}, nil
-	if !f.isAutomatic() || !f.keys.hasDuties {
+	if !f.isAutomatic() {
 		return
 	}
 	payees, err := f.findContestedPayees(ctx)

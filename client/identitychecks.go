@@ -7,8 +7,6 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/risk"
@@ -65,31 +63,15 @@ func (c *Client) addIdentityCheck(
 	if check.Passed {
 		in.Result = "passed"
 	}
-	send := func() (*apiv1.IdentityCheckResponse, error) {
-		return query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.IdentityCheckResponse, error) {
-			return apiv1.NewAttestationsClient(conn).AddIdentityCheck(ctx, in)
-		})
+	if !hasPayerDevice(subjects) || payment.GetTransactionId() != "" {
+		in.TransactionId, in.Amount, in.Currency = payment.GetTransactionId(), payment.GetAmount(), payment.GetCurrency()
+		if amount, err := risk.ParseAmount(payment.GetAmountDecimal(), strings.ToUpper(in.Currency)); err == nil && in.Amount == 0 {
+			in.Amount = amount
+		}
 	}
-	hasDevice := hasPayerDevice(subjects)
-	if hasDevice && payment.GetTransactionId() == "" {
-		return send()
-	}
-	in.TransactionId, in.Amount, in.Currency = payment.GetTransactionId(), payment.GetAmount(), payment.GetCurrency()
-	if amount, err := risk.ParseAmount(payment.GetAmountDecimal(), strings.ToUpper(in.Currency)); err == nil && in.Amount == 0 {
-		in.Amount = amount
-	}
-	response, err := send()
-	if hasDevice && status.Code(err) == codes.InvalidArgument && c.mayHaveOldNodes(ctx) { // v0.2.0 rejects these fields
-		in.TransactionId, in.Amount, in.Currency = "", 0, ""
-		return send()
-	}
-	return response, err
-}
-
-// mayHaveOldNodes reports false once omitting the payment would make an identity check cover more.
-func (c *Client) mayHaveOldNodes(ctx context.Context) bool {
-	keys, err := c.Keyring(ctx)
-	return err == nil && !keys.hasDuties
+	return query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.IdentityCheckResponse, error) {
+		return apiv1.NewAttestationsClient(conn).AddIdentityCheck(ctx, in)
+	})
 }
 
 func hasPayerDevice(subjects []*apiv1.Subject) bool {

@@ -194,10 +194,6 @@ func (c *Client) PrepareInspections(ctx context.Context, im *Importer, reporter 
 	if err := c.PrepareImport(ctx, im, reporter); err != nil {
 		return err
 	}
-	if im.Source == "" {
-		return problem.Errorf("inspection: inspections require protocol %d, but the network uses an older version; %s", SourcesProtocol,
-			problem.Remedy("ask the hub to run risknet cluster protocol --raise", "ask the hub to raise the protocol"))
-	}
 	m := &passedMerchantExporter{c, im}
 	im.Standing = m // supplies the current listings
 	return m.findEarlierResults(ctx)

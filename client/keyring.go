@@ -11,7 +11,6 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/listing/decided"
-	"github.com/risknet/risknet/internal/listing/rulingstate"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/risk"
@@ -32,12 +31,6 @@ type Keyring struct {
 	hasCardsWithoutLuhn bool
 	// marksPastPayments is set if all nodes accept the field "past" in a check.
 	marksPastPayments bool
-	// hasCases is set if the network supports cases, and so [risk.LiftKeepingCase].
-	hasCases bool
-	// hasAddedCards is set if the network accepts [risk.Item.IsAddedCard].
-	hasAddedCards bool
-	// keepsRulings is set if new listings inherit the hub's rulings.
-	keepsRulings bool
 	// hasDuties is set from [risk.FirstProtocolWithDuties] on.
 	hasDuties bool
 }
@@ -49,9 +42,6 @@ const pastPaymentsProtocol = 9
 func NewKeyring(in *apiv1.KeyringResponse) (*Keyring, error) {
 	k := &Keyring{version: in.ScopesVersion, sendsAcquirer: in.Protocol >= PermitsProtocol}
 	k.hasCardsWithoutLuhn = in.Protocol >= cardsWithoutLuhnProtocol
-	k.hasCases = in.Protocol >= CasesProtocol
-	k.hasAddedCards = in.Protocol >= addedCardsProtocol
-	k.keepsRulings = in.Protocol >= rulingstate.FirstProtocol
 	k.hasDuties = in.Protocol >= risk.FirstProtocolWithDuties
 	k.marksPastPayments = in.Protocol >= pastPaymentsProtocol
 	var keys []token.Key

@@ -70,7 +70,7 @@ func (run *importRun) findDecisions(parts []casePart, tokens [][]risk.TokenLooku
 	reports := continuedReports(matches, parts)
 	replaced := reportsToUpdate(reports, len(parts))
 	for _, r := range replaced {
-		mustStay, err := run.mustStay(r, parts)
+		mustStay, err := run.mustStay(r)
 		if err != nil {
 			return nil, err
 		}
@@ -147,20 +147,9 @@ func reportsToUpdate(reports []earlierReport, size int) []earlierReport {
 
 // mustStay reports whether replacing a current report by the record would override a decision. A link counts
 // as one, because it ends with its source.
-func (run *importRun) mustStay(r earlierReport, parts []casePart) (bool, error) {
+func (run *importRun) mustStay(r earlierReport) (bool, error) {
 	for _, m := range r {
 		if m.decision == decided.Suspended || m.decision == decided.Disputed || m.ruling == rulingstate.Binding {
-			return true, nil
-		}
-		if m.decision != decided.Capped || run.Keys.keepsRulings {
-			continue
-		}
-		// Before protocol 11, a capped listing moves if the record asks for no more than the cap.
-		content, err := risk.DecodeListingBody(parts[m.part].body.Data)
-		if err != nil {
-			return false, err
-		}
-		if m.advice < content.Action || m.isVictim && content.Part != risk.CaseRoleVictim {
 			return true, nil
 		}
 	}

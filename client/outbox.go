@@ -302,11 +302,6 @@ func (run *importRun) countOutcomes(command *pendingCommand, receipt *apiv1.Rece
 		if outcome.Suspended {
 			run.result.Suspended++
 		}
-		if outcome.Status != risk.Created.String() && outcome.Status != risk.Refused.String() {
-			if id, err := risk.ParseItemID(outcome.Listing); err == nil {
-				run.result.recordExisting(id)
-			}
-		}
 		switch outcome.Status {
 		case risk.Created.String():
 			run.result.Accepted++

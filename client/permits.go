@@ -132,10 +132,6 @@ type PermitsNode interface {
 func PermittedProducts(
 	ctx context.Context, node PermitsNode, institution string,
 ) (code string, products []string, err error) {
-	network, err := node.Network(ctx)
-	if err != nil || network.Protocol < PermitsProtocol {
-		return "", nil, err
-	}
 	directory, err := node.InstitutionCodes(ctx)
 	if err != nil {
 		return "", nil, err
@@ -167,9 +163,8 @@ func (c *Client) AskPermit(ctx context.Context, product, acquirer string) (node 
 	if err != nil {
 		return "", err
 	}
-	if network.Protocol < PermitsProtocol {
-		return "", problem.Errorf("protocol: products require protocol %d, but the network uses protocol %d; ask the hub to raise the protocol version",
-			PermitsProtocol, network.Protocol)
+	if err := RequireWritable(network.Protocol); err != nil { // the hub could not sign the permit
+		return "", err
 	}
 	if _, err := c.Permits(ctx, product, acquirer); err != nil { // fails for an unknown product
 		return "", err

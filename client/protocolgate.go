@@ -23,6 +23,15 @@ func RequireWritable(protocol uint32) error {
 		protocol, OldestWritableProtocol)
 }
 
+// requireWritable asks the node for the protocol, and applies [RequireWritable].
+func (c *Client) requireWritable(ctx context.Context) error {
+	network, err := c.Network(ctx)
+	if err != nil {
+		return err
+	}
+	return RequireWritable(network.Protocol)
+}
+
 // protocolGate remembers whether a network has reached [OldestWritableProtocol]. Copies of an
 // [Author] share it.
 type protocolGate struct {
@@ -36,11 +45,7 @@ func (a *Author) verifyMaySign(ctx context.Context, params risk.Params) error {
 	if a.gate == nil || a.AllowsOldProtocol || a.gate.isOpen.Load() || isRaiseOrRepair(params) {
 		return nil
 	}
-	network, err := a.gate.node.Network(ctx)
-	if err != nil {
-		return err
-	}
-	if err := RequireWritable(network.Protocol); err != nil {
+	if err := a.gate.node.requireWritable(ctx); err != nil {
 		return err
 	}
 	a.gate.isOpen.Store(true)

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/risknet/risknet/client/listfile"
-	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
@@ -103,8 +102,7 @@ func (r *Report) protectVictim(body *risk.ListingBody) error {
 
 // codeTableState holds the state needed to choose an import's risk type table.
 type codeTableState struct {
-	protocol uint32 // the network's protocol; zero if unknown
-	kinds    []risk.Kind
+	kinds []risk.Kind
 	// askError is the error that AskCodeTable returned, if any.
 	askError error
 }
@@ -157,34 +155,15 @@ func (r *Report) useTable(table risk.CodeTable) error {
 	return r.setRiskType(r.ambiguousTypeText)
 }
 
-// validateType rejects a risk type that the network does not support yet. It also counts the
-// records whose risk type is ambiguous.
-func (run *importRun) validateType(r *Report) error {
-	if err := validateCodeProtocol(r.Item.Code, run.codeTableChoice.protocol); err != nil {
-		return err
-	}
+// countAmbiguousType counts a record if its risk type is ambiguous.
+func (run *importRun) countAmbiguousType(r *Report) {
 	if r.AmbiguousType(run.codeTableChoice.kinds...) == nil {
-		return nil
+		return
 	}
 	if run.result.AmbiguousCodes == nil {
 		run.result.AmbiguousCodes = &RiskCodeCounts{Records: map[uint16]int{}} // counts by ambiguous code
 	}
 	run.result.AmbiguousCodes.Records[r.Item.Code]++
-	return nil
-}
-
-// validateCodeProtocol returns an error if code is a person risk type and the protocol predates those
-// types.
-func validateCodeProtocol(code uint16, protocol uint32) error {
-	if code <= risk.PersonCodeOffset || protocol == 0 || protocol >= risk.ProtocolOfPersonTypes {
-		return nil
-	}
-	alternative := i18n.Textf("{alternative}code 99")
-	if risk.IsVictimType(code) {
-		alternative = i18n.Textf("code 99 and the role victim")
-	}
-	return problem.Errorf("code: %d is a risk type for persons, which needs protocol %d, but the network uses protocol %d; ask the hub to raise the protocol (risknet cluster protocol), or use %s until then",
-		code, risk.ProtocolOfPersonTypes, protocol, alternative)
 }
 
 // registerMerchantTableCode adds the merchant-table equivalent of the item's risk code to the codes

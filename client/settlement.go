@@ -496,28 +496,18 @@ func isDomesticWallet(text string) bool {
 // in the institution directory are passed on, so that a wrongly mapped column cannot leak personal
 // data to the hub.
 type WalletNamer struct {
-	protocol     uint32
-	directory    map[string]string // directory alias to canonical name
-	unknown      map[string]bool
-	droppedNames bool
+	directory map[string]string // directory alias to canonical name
+	unknown   map[string]bool
 }
 
 // WalletNode is the part of [Client] that [NewWalletNamer] needs.
 type WalletNode interface {
-	Network(ctx context.Context) (*apiv1.NetworkResponse, error)
 	InstitutionCodes(ctx context.Context) (*risk.InstitutionCodes, error)
 }
 
 // NewWalletNamer loads the network's directory and returns a WalletNamer.
 func NewWalletNamer(ctx context.Context, node WalletNode) (*WalletNamer, error) {
-	network, err := node.Network(ctx)
-	if err != nil {
-		return nil, err
-	}
-	n := &WalletNamer{protocol: network.Protocol, directory: map[string]string{}, unknown: map[string]bool{}}
-	if n.protocol < risk.FirstProtocolWithWalletNames {
-		return n, nil
-	}
+	n := &WalletNamer{directory: map[string]string{}, unknown: map[string]bool{}}
 	codes, err := node.InstitutionCodes(ctx)
 	if err != nil {
 		return nil, err
@@ -550,13 +540,9 @@ func reportedWalletName(entry *risk.InstitutionCodeEntry) string {
 }
 
 // Rename returns the figures with canonical wallet names. Unknown wallets become
-// [figures.OtherWallet]. If the network's protocol is too old, all names are dropped.
+// [figures.OtherWallet].
 func (n *WalletNamer) Rename(list []figures.Figure) []figures.Figure {
 	return figures.RenameWallets(list, func(name string) string {
-		if n.protocol < risk.FirstProtocolWithWalletNames {
-			n.droppedNames = true
-			return ""
-		}
 		if operator, isKnown := token.WalletOperator(name); isKnown {
 			return operator
 		}
@@ -573,16 +559,12 @@ func (n *WalletNamer) Rename(list []figures.Figure) []figures.Figure {
 	})
 }
 
-// Warning describes the names that Rename dropped or did not recognise, or returns "".
+// Warning describes the names that Rename did not recognise, or returns "".
 func (n *WalletNamer) Warning() string { return n.WarningText().String() }
 
 // WarningText is like [WalletNamer.Warning], but its text can also be shown in Chinese.
 func (n *WalletNamer) WarningText() i18n.Text {
 	const maxShown = 10
-	if n.droppedNames {
-		return i18n.Textf("wallet names are omitted, because they need protocol %d and the network uses protocol %d; wallet payments are counted only by country",
-			risk.FirstProtocolWithWalletNames, n.protocol)
-	}
 	names := slices.Sorted(maps.Keys(n.unknown))
 	if len(names) == 0 {
 		return i18n.Text{}

@@ -5,23 +5,14 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-	"time"
 
-	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/figures"
 	"github.com/risknet/risknet/risk"
 )
 
 // fakeWalletNode serves a list of institution codes with two wallets. The program already knows
 // "K PLUS", but not "NEW PAY".
-type fakeWalletNode struct {
-	FigureNode
-	protocol uint32
-}
-
-func (n fakeWalletNode) Network(context.Context) (*apiv1.NetworkResponse, error) {
-	return &apiv1.NetworkResponse{Protocol: n.protocol}, nil
-}
+type fakeWalletNode struct{}
 
 func (fakeWalletNode) InstitutionCodes(context.Context) (*risk.InstitutionCodes, error) {
 	return &risk.InstitutionCodes{List: []risk.InstitutionCodeEntry{
@@ -41,16 +32,14 @@ func describeFigures(list []figures.Figure) string {
 func TestWalletNamer(t *testing.T) {
 	for _, c := range []struct {
 		name, titles, rows, want, warning string
-		protocol                          uint32
 	}{
-		{"spellings of one wallet", "钱包名称,钱包国家", "K PLUS,TH|kbank,TH|开泰银行,TH|48060001,TH", "inbound/TH/kplus 4", "", 8},
-		{"a foreign wallet without a country", "钱包名称", "TrueMoney|微信支付|", "domestic// 2, inbound/TH/truemoney 1", "", 8},
-		{"the scene is given", "wallet_name,scene", "K PLUS,domestic|K PLUS,inbound|支付宝,outbound", "inbound//kplus 1, outbound// 1, domestic// 1", "", 8},
-		{"the name is before the number", "payer.wallet,payer_country", "kplus:0812345678,TH|K PLUS 0812345678,TH|kplus:081***5678,TH|0812345678,TH", "inbound/TH/ 1, inbound/TH/kplus 3", "", 8},
-		{"name and number distinguish payers", "订单号,钱包名称,钱包编号", "T-1,K PLUS,0812345678|T-1,K PLUS,0812345679|T-1,K PLUS,0812345679", "inbound/TH/kplus 2", "", 8},
-		{"a wallet from the directory", "钱包名称,钱包国家", "New Pay,LA|48060002,LA", "inbound/LA/NEW PAY 2", "", 8},
-		{"values that are not wallets", "钱包名称,钱包国家", "张三,TH|13800138000,TH|acme,TH|其他,TH", "inbound/TH/other 4", "other wallets: 13*******00, acme, 张三; correct", 8},
-		{"an older protocol", "钱包名称,钱包国家", "K PLUS,TH|TrueMoney,TH", "inbound/TH/ 2", "they need protocol 8 and the network uses protocol 7", 7},
+		{"spellings of one wallet", "钱包名称,钱包国家", "K PLUS,TH|kbank,TH|开泰银行,TH|48060001,TH", "inbound/TH/kplus 4", ""},
+		{"a foreign wallet without a country", "钱包名称", "TrueMoney|微信支付|", "domestic// 2, inbound/TH/truemoney 1", ""},
+		{"the scene is given", "wallet_name,scene", "K PLUS,domestic|K PLUS,inbound|支付宝,outbound", "inbound//kplus 1, outbound// 1, domestic// 1", ""},
+		{"the name is before the number", "payer.wallet,payer_country", "kplus:0812345678,TH|K PLUS 0812345678,TH|kplus:081***5678,TH|0812345678,TH", "inbound/TH/ 1, inbound/TH/kplus 3", ""},
+		{"name and number distinguish payers", "订单号,钱包名称,钱包编号", "T-1,K PLUS,0812345678|T-1,K PLUS,0812345679|T-1,K PLUS,0812345679", "inbound/TH/kplus 2", ""},
+		{"a wallet from the directory", "钱包名称,钱包国家", "New Pay,LA|48060002,LA", "inbound/LA/NEW PAY 2", ""},
+		{"values that are not wallets", "钱包名称,钱包国家", "张三,TH|13800138000,TH|acme,TH|其他,TH", "inbound/TH/other 4", "other wallets: 13*******00, acme, 张三; correct"},
 	} {
 		const payment = "\n2026-12-03 10:00:00,100,"
 		rows, err := NewRowReader(strings.NewReader("time,amount,"+c.titles+payment+strings.ReplaceAll(c.rows, "|", payment)), SettlementRowOptions(RowOptions{Format: FormatCSV}))
@@ -61,7 +50,7 @@ func TestWalletNamer(t *testing.T) {
 		if err := s.ReadPayments(rows); err != nil {
 			t.Fatal(err)
 		}
-		namer, err := NewWalletNamer(t.Context(), fakeWalletNode{protocol: c.protocol})
+		namer, err := NewWalletNamer(t.Context(), fakeWalletNode{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -74,14 +63,6 @@ func TestWalletNamer(t *testing.T) {
 		if warning := namer.Warning(); !strings.Contains(warning, c.warning) || (warning == "") != (c.warning == "") {
 			t.Errorf("%s: the warning is %q, want %q", c.name, warning, c.warning)
 		}
-	}
-}
-
-func TestCloseDaysRejectsWalletsBeforeProtocol8(t *testing.T) {
-	day := figures.Day{Date: "2026-12-03", Figures: []figures.Figure{{Dimensions: figures.Dimensions{Scene: "inbound", Currency: "CNY", Wallet: "kplus"}, Count: 1}}} // Words holds the categories
-	_, err := CloseDays(t.Context(), fakeWalletNode{protocol: 7}, []figures.Day{day}, false, time.Date(2026, 12, 5, 0, 0, 0, 0, time.UTC))
-	if err == nil || !strings.Contains(err.Error(), "wallet names need protocol 8") {
-		t.Errorf("got error %v", err)
 	}
 }
 

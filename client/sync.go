@@ -198,10 +198,9 @@ func (run *importRun) findShrinkage(found *comparison) *ShrunkError {
 		dropped >= minDroppedForOtherList &&
 		(dropped == earlier || found.isDifferentList())
 	if dropped > 0 && (isOtherList || remaining*2 < earlier && !run.Anyway) {
-		protocol := run.codeTableChoice.protocol // zero without PrepareImport
 		return &ShrunkError{Held: run.subjects.count, Stood: earlier, Dropped: dropped, Other: isOtherList,
 			Waiting: max(0, run.subjects.count-run.result.Ended-found.inFile),
-			Unnamed: found.hasUnnamed && protocol >= SourcesProtocol, HasName: run.Template.Item.Origin != unnamedOrigin}
+			Unnamed: found.hasUnnamed, HasName: run.Template.Item.Origin != unnamedOrigin}
 	}
 	return nil
 }

@@ -20,9 +20,6 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// UndoProtocol is the first protocol version with an Undo command.
-const UndoProtocol = 8
-
 // UndoRange selects which of a reporter's changes to undo.
 type UndoRange struct {
 	Reporter risk.ID
@@ -128,34 +125,18 @@ const maxPlanTries = 10
 // PlanUndo fetches the reporter's changes in the range, and lets a node preview their undo. If
 // progress is not nil, it is called with the number of reports found so far.
 func (c *Client) PlanUndo(ctx context.Context, r UndoRange, progress func(count int)) (*UndoPlan, error) {
+	if err := c.requireWritable(ctx); err != nil {
+		return nil, err
+	}
 	collector, err := c.collectChanges(ctx, r, progress)
 	if err != nil {
 		return nil, err
 	}
-	network, err := c.Network(ctx)
-	if err != nil {
-		return nil, err
-	}
-	collector.namesSuspensions = network.Protocol >= importMarksProtocol
 	plan := collector.makePlan()
-	switch {
-	case r.SkipsPreview:
-	case network.Protocol < UndoProtocol:
-		plan.refuseRestoring()
-	default:
-		err = c.previewUndo(ctx, collector, r)
+	if r.SkipsPreview {
+		return plan, nil
 	}
-	return plan, err
-}
-
-// refuseRestoring is for protocols that keep no earlier versions. Raising the protocol brings none back.
-func (p *UndoPlan) refuseRestoring() {
-	for _, id := range slices.Concat(p.toRestore, p.toReinstate) {
-		p.Refusals = append(p.Refusals, UndoRefusal{id, risk.TooOld})
-	}
-	p.toRestore, p.toReinstate = nil, nil
-	clear(p.RevisedListings)
-	clear(p.LiftedListings)
+	return plan, c.previewUndo(ctx, collector, r)
 }
 
 func (c *Client) collectChanges(ctx context.Context, r UndoRange, progress func(count int)) (*changeCollector, error) {
@@ -207,11 +188,7 @@ func (c *Client) collectChanges(ctx context.Context, r UndoRange, progress func(
 
 func rewordListChangesError(err error) error {
 	callErr, ok := errors.AsType[*CallError](err)
-	switch {
-	case ok && callErr.Status.Code() == codes.Unimplemented:
-		return problem.Errorf("endpoint: the node at %s runs an older release and cannot list an import's changes; %s",
-			callErr.Address, updateOrAskAnother)
-	case ok && callErr.Status.Code() == codes.OutOfRange:
+	if ok && callErr.Status.Code() == codes.OutOfRange {
 		return problem.Errorf("{beyond the ledger}range: %s", rpcerror.Fault(callErr))
 	}
 	return err
@@ -224,7 +201,6 @@ type changeCollector struct {
 	beginsWithFirstChange bool                      // take plan.From from the first change
 	reports               map[string]*changedReport // by listing ID, or case ID if there is one
 	changed               risk.LeafRange            // from the first to the last change
-	namesSuspensions      bool                      // the protocol records which import a suspension is for
 	importFinder
 }
 
@@ -314,9 +290,7 @@ func (c *changeCollector) makePlan() *UndoPlan {
 		p.UnchangedByReason = map[string]int{}
 	}
 	p.IsEstimate = true
-	if c.namesSuspensions {
-		p.changed = c.changed
-	}
+	p.changed = c.changed
 	for _, report := range c.reports {
 		p.addReport(report)
 		c.addIfSuspended(report)
@@ -366,7 +340,7 @@ func (p *UndoPlan) addReport(report *changedReport) {
 // Its earlier version may last longer.
 func (p *UndoPlan) mayReviveExpired(report *changedReport) bool {
 	isRevisedInRange := report.id.Leaf < p.From && report.contentLeaf >= p.From && report.contentLeaf < p.To
-	return p.changed != (risk.LeafRange{}) && report.endedBy == "time" && isRevisedInRange
+	return report.endedBy == "time" && isRevisedInRange
 }
 
 // addCurrent adds a current listing whose content was set by a change in the range.
@@ -391,9 +365,6 @@ func (c *changeCollector) addIfSuspended(report *changedReport) {
 	}
 	p, leaves := &c.plan, report.suspendedImport
 	isOfRange := leaves == c.changed || c.isRangeOpenEnded && leaves.From == c.changed.From
-	if !c.namesSuspensions {
-		isOfRange = report.contentLeaf >= p.From && report.contentLeaf < p.To
-	}
 	if isOfRange {
 		p.suspended = append(p.suspended, report.id)
 	} else {
@@ -447,15 +418,11 @@ func (r *ImportResult) LedgerRange() string {
 	return undoRange(r.From, r.Size) // Size is the end of the range
 }
 
-// UndoCommand returns the command line that undoes the import, or "" if nothing changed. If
-// LacksUndo is set, the command only ends the new listings, as false reports. It is then "" if there
-// are no new listings.
+// UndoCommand returns the command line that undoes the import, or "" if nothing changed.
 func (r *ImportResult) UndoCommand() string {
 	switch {
-	case !r.CanUndo, r.LacksUndo && r.Accepted == 0:
+	case !r.CanUndo:
 		return ""
-	case r.LacksUndo:
-		return "risknet list undo " + r.LedgerRange() + " --as-errors"
 	case r.needsAllSources:
 		return "risknet list undo " + r.LedgerRange() + " --all-sources"
 	}
@@ -575,16 +542,6 @@ func (u *UndoRun) Undo(ctx context.Context, p *UndoPlan, isAbuse bool) (UndoResu
 		}
 	}
 	return u.result, u.draftErr
-}
-
-// EndAsErrors ends the plan's new listings, and each counts as a false report against the reporter.
-// It is the fallback for Undo under protocols before [UndoProtocol], and reverts nothing else.
-func (u *UndoRun) EndAsErrors(ctx context.Context, p *UndoPlan) (UndoResult, error) {
-	err := u.sendAll(ctx, p.toEnd, &u.result.Ended, func(ctx context.Context, ids []risk.ListingID) (*apiv1.Receipt, error) {
-		items, bodies := liftItems(risk.LiftWrongReport, "The import was a mistake.", ids)
-		return sendItems(ctx, u.Sender, items, bodies)
-	})
-	return u.result, cmp.Or(err, u.draftErr)
 }
 
 // Suspend suspends the plan's current listings, or resumes them if op is [risk.ItemResume]. It

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/risk"
 )
 
 var testToken = &apiv1.AskedToken{Epoch: 3, Token: bytes.Repeat([]byte{0xab}, 16)}
@@ -213,7 +213,7 @@ func TestExtendAndWithdrawNeedConfirmation(t *testing.T) {
 	if len(node.sentCommands) != 1 {
 		t.Errorf("got %d commands, want 1", len(node.sentCommands))
 	}
-	node.network = &apiv1.NetworkResponse{Protocol: client.UndoProtocol}
+	node.network = &apiv1.NetworkResponse{Protocol: risk.ProtocolVersion}
 	wantTexts(t, web.get(200, "listings/41.7/lift"+subjectQuery), "you can restore the listing within 7 days")
 	wantTexts(t, web.post(400, "listings/41.7/lift"+subjectQuery, "reason", "withdrawn", "note", strings.Repeat("x", 513)), "at most 512 bytes")
 	node.listings[0].State = "disputed"

@@ -35,19 +35,13 @@ func describeProtections(ctx context.Context, node Node, epoch uint32) ([]Text, 
 type remainingListings struct {
 	suspended, disputed, capped, links, conformance lostListings
 	byReporter                                      map[string]*lostListings
-	keepsRulings                                    bool // only the hub can let a capped listing move
 }
 
 func findRemainingListings(ctx context.Context, node Node, epoch uint32) (*remainingListings, error) {
 	r, now := &remainingListings{byReporter: map[string]*lostListings{}}, wallclock.Now()
-	network, err := node.Network(ctx)
-	if err != nil {
-		return nil, err
-	}
-	r.keepsRulings = network.GetProtocol() >= rulingstate.FirstProtocol
 	var links []*apiv1.Listing
 	companies := map[string]bool{} // current listings in the epoch that can have links
-	err = node.Export(ctx, true, func(l *apiv1.Listing) error {
+	err := node.Export(ctx, true, func(l *apiv1.Listing) error {
 		if _, isLink := decided.LinkSource(l, now); isLink {
 			links = append(links, l)
 			return nil
@@ -76,7 +70,7 @@ func (r *remainingListings) groupOf(l *apiv1.Listing, decision decided.Decision)
 		return &r.suspended
 	case decision == decided.Disputed:
 		return &r.disputed
-	case decision == decided.Capped && (!r.keepsRulings || l.Ruling == rulingstate.Binding):
+	case decision == decided.Capped && l.Ruling == rulingstate.Binding:
 		return &r.capped
 	case client.IsConformance(l):
 		return &r.conformance
@@ -97,10 +91,8 @@ func (r *remainingListings) describe(
 	if r.disputed.count > 0 {
 		parts = append(parts, i18n.Textf("%s with an open complaint: wait until it is decided (risknet complaint list), then ask the reporter to import again", r.disputed.text()))
 	}
-	if r.capped.count > 0 && r.keepsRulings {
+	if r.capped.count > 0 {
 		parts = append(parts, i18n.Textf("%s capped by a ruling: repeat each ruling with risknet complaint open --own --listing ID --ground wrong_facts and risknet complaint decide --uphold, then ask the reporter to import again", r.capped.text()))
-	} else if r.capped.count > 0 {
-		parts = append(parts, i18n.Textf("%s possibly capped after a complaint: ask the reporter to import again, with no stricter advice or role than the listing has now", r.capped.text()))
 	}
 	if r.links.count > 0 {
 		parts = append(parts, i18n.Textf("%s linked to a reported company: run risknet list lift, ask the company's reporter to import again, and record the link again", r.links.text()))

@@ -135,6 +135,7 @@ func (a *nodeAdder) prepare(ctx context.Context) (_ *Added, err error) {
 	if a.author, err = client.NewAuthor(ctx, a.client); err != nil {
 		return nil, err
 	}
+	a.author.AllowsOldProtocol = true // a rehearsal of an upgrade may need another institution
 	index, err := a.findFreeIndex(ctx)
 	if err != nil {
 		return nil, err

@@ -137,6 +137,7 @@ func (n *network) tryReport(profile, nodeName string, kind risk.Kind, values ...
 	if err != nil {
 		return client.ImportResult{}, err
 	}
+	author.AllowsOldProtocol = true
 	keys, err := c.Keyring(n.ctx)
 	if err != nil {
 		return client.ImportResult{}, err

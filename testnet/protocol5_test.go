@@ -33,6 +33,7 @@ func (n *network) hubAuthors() (oneKeyAuthor, twoKeyAuthor *client.Author) {
 	n.t.Helper()
 	twoKeyAuthor, err := client.NewAuthor(n.ctx, n.client("hub", ""))
 	n.must(err)
+	twoKeyAuthor.AllowsOldProtocol = true
 	single := *twoKeyAuthor
 	single.Keys = single.Keys[:1]
 	return &single, twoKeyAuthor

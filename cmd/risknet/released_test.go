@@ -45,9 +45,21 @@ func releasedFiles(t *testing.T, name string) map[string]string {
 
 func splitLines(text string) []string { return strings.Split(strings.TrimSpace(text), "\n") }
 
+// removedOnPurpose lists the released names that were removed. The changelog gives the upgrade step for each.
+var removedOnPurpose = []string{
+	// These worked only below protocol 8, where only the raise and repairs can be signed.
+	"risknet list undo --as-errors bool",
+	"undo_as_errors",
+}
+
+// requiredNames returns the lines of a released file that must still exist.
+func requiredNames(text string) []string {
+	return slices.DeleteFunc(splitLines(text), func(line string) bool { return slices.Contains(removedOnPurpose, line) })
+}
+
 func TestReleasedCommandsAndFlagsStillExist(t *testing.T) {
 	for path, text := range releasedFiles(t, "commands.txt") {
-		for _, problem := range findIncompatibilities(newRootCommand(), splitLines(text)) {
+		for _, problem := range findIncompatibilities(newRootCommand(), requiredNames(text)) {
 			t.Errorf("%s\n(%s)", problem, path)
 		}
 	}
@@ -240,7 +252,7 @@ func TestReleasedSettingsCanComeFromTheEnvironment(t *testing.T) {
 func TestReleasedNamesStillExist(t *testing.T) {
 	for file, current := range publicNames(t) {
 		for path, text := range releasedFiles(t, file) {
-			for _, line := range splitLines(text) {
+			for _, line := range requiredNames(text) {
 				if !slices.Contains(current, line) {
 					t.Errorf("%s was removed, but other programs depend on it: keep it beside its successor (%s)", line, path)
 				}

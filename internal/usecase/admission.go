@@ -157,10 +157,3 @@ func (p *MovePlan) Apply(ctx context.Context, author *client.Author) (*apiv1.Rec
 	}
 	return author.Do(ctx, p.Params, nil, nil)
 }
-
-// CanUndoSuspension reports whether the network lets the hub undo a suspension within a day.
-func CanUndoSuspension(ctx context.Context, node networkReader) (bool, error) {
-	const firstProtocolWithUndo = 4
-	network, err := node.Network(ctx)
-	return network.GetProtocol() >= firstProtocolWithUndo, err
-}

@@ -28,7 +28,6 @@ const (
 	DaysZone           WarningKind = "days_zone"
 	DaysOtherZone      WarningKind = "days_other_zone"
 	DaysUnknownWallets WarningKind = "days_unknown_wallets"
-	DaysWithoutHashes  WarningKind = "days_without_hashes"
 )
 
 // ErrDaysDiffer means that a day was closed with other totals, and that the request is no correction.
@@ -41,10 +40,9 @@ type DaysPlan struct {
 	Caveats
 	Days []client.CloseDayResult // with the states of [client.CompareDays]
 
-	request       CloseDays
-	node          *client.Client
-	days          []figures.Day
-	recordsHashes bool
+	request CloseDays
+	node    *client.Client
+	days    []figures.Day
 }
 
 // PlanWithoutNode returns the totals of the files, in the state "not compared". It cannot be applied.
@@ -170,12 +168,9 @@ func (p *DaysPlan) planHashes(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if needed := risk.KindCloseDays.Protocol(); network.Protocol < needed {
-		p.Warnings.add(DaysWithoutHashes, i18n.Textf("the hashes of closed days will not be recorded in the ledger: "+
-			"that requires protocol %d, but the network uses protocol %d", needed, network.Protocol))
-		return nil
+	if err := client.RequireWritable(network.Protocol); err != nil {
+		return err
 	}
-	p.recordsHashes = true
 	reporter := p.node.Profile().Reporter
 	if reporter == "" { // such a profile can compare days, but has no author for Apply
 		return nil
@@ -208,23 +203,17 @@ func (p *DaysPlan) renameWallets(ctx context.Context) error {
 	return nil
 }
 
-// Apply closes the days. It calls findAuthor only if the ledger takes their hashes. It returns the days
-// also with [ErrDaysDiffer].
+// Apply closes the days. It returns the days also with [ErrDaysDiffer].
 func (p *DaysPlan) Apply(ctx context.Context, findAuthor func() (*client.Author, error)) (days []client.CloseDayResult, err error) {
-	var author *client.Author
-	if p.recordsHashes {
-		if author, err = findAuthor(); err != nil {
-			return nil, err
-		}
+	author, err := findAuthor()
+	if err != nil {
+		return nil, err
 	}
 	if days, err = client.CloseDays(ctx, p.node, p.days, p.request.Correct, p.request.Now); err != nil {
 		return nil, err
 	}
 	if slices.ContainsFunc(days, func(day client.CloseDayResult) bool { return day.State == "differs" }) {
 		return days, ErrDaysDiffer
-	}
-	if !p.recordsHashes {
-		return days, nil
 	}
 	// If we stop here, the same request finds the days unchanged, and records their hashes.
 	first, last := days[0].Date, days[len(days)-1].Date

@@ -85,7 +85,11 @@ func (r Import) Plan(ctx context.Context, node ImportNode) (*ImportPlan, error) 
 		return nil, err
 	}
 	if r.IsOffline && node != nil {
-		p.request.IsOffline = p.prepareWithNode(ctx, p.newImporter(ImportWatcher{})) != nil
+		err := p.prepareWithNode(ctx, p.newImporter(ImportWatcher{}))
+		if problem.FieldOf(err) == "protocol" && !r.OnlyHere { // the node is usable, and the real import would fail
+			return nil, err
+		}
+		p.request.IsOffline = err != nil
 	}
 	if !p.request.IsOffline && !r.OnlyHere {
 		if err := p.fitNetwork(ctx); err != nil {
@@ -145,7 +149,7 @@ func (p *ImportPlan) ListName() string {
 	return p.request.sharedListName()
 }
 
-// fitNetwork runs the guards that depend on the network's limits and its protocol.
+// fitNetwork runs the guards that depend on the network's limits.
 func (p *ImportPlan) fitNetwork(ctx context.Context) error {
 	haveOwnLives := p.request.Input.Open != nil && (p.hasColumn("code") || p.hasColumn("expires"))
 	if !haveOwnLives {
@@ -158,46 +162,16 @@ func (p *ImportPlan) fitNetwork(ctx context.Context) error {
 			return err
 		}
 	}
-	return p.requireSeparateLists(ctx)
+	return p.requireOneListName()
 }
 
-// WarnListsNotSeparate is for a network whose protocol cannot keep two lists of an institution apart.
-const WarnListsNotSeparate WarningKind = "lists not separate"
-
-const otherRiskType = 99
-
-func (p *ImportPlan) requireSeparateLists(ctx context.Context) error {
+func (p *ImportPlan) requireOneListName() error {
 	r, origin := &p.request, p.Template.Item.Origin
 	isOwn := origin.Kind == risk.OriginOwn
 	originHasName := isOwn && !origin.Ref.IsZero()
 	if r.Source != "" && (originHasName || !isOwn) {
 		return problem.Usage.Errorf("source: --source is for lists of your own cases, and --origin is for other lists; use only one of these flags")
 	}
-	hasName := originHasName || r.Source != ""
-	mayCollide := p.Rows.IsPublishedList() && p.Template.Item.Code == otherRiskType
-	if !hasName && !mayCollide {
-		return nil
-	}
-	network, err := p.node.Network(ctx)
-	if err != nil || network.Protocol >= client.SourcesProtocol {
-		return err
-	}
-	switch {
-	case len(r.Input.Case) > 0:
-		return problem.WrongState.Errorf("protocol: reporting from a program requires protocol %d or later; ask the hub to raise the protocol", client.SourcesProtocol)
-	case r.Source == client.SingleReportsSource:
-		return problem.Errorf("protocol: this needs protocol %d, but the network uses protocol %d; %s, or upgrade the protocol (risknet cluster protocol)",
-			client.SourcesProtocol, network.Protocol, i18n.Textf("use risknet list import"))
-	case hasName:
-		return problem.Usage.Errorf("origin: the network uses protocol %d, but naming your own lists requires protocol %d; %s",
-			network.Protocol, client.SourcesProtocol, problem.Remedy(
-				"use --origin own without a name, or ask the hub to raise the protocol with risknet cluster protocol",
-				"leave the name out, or ask the hub to raise the protocol"))
-	}
-	p.Warnings.addWithRemedy(WarnListsNotSeparate,
-		i18n.Textf("the network uses protocol %d: if two lists contain the same subject with the same code, the later import replaces the earlier listing", network.Protocol),
-		problem.Remedy("give each list its own code (--code) until the hub raises the protocol to %d",
-			"give each list its own risk type until the hub raises the protocol to %d", client.SourcesProtocol))
 	return nil
 }
 

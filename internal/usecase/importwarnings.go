@@ -127,10 +127,6 @@ func (w *Warnings) addCardsLeftOut(result *client.ImportResult) {
 		w.add(WarnCardsLeftOut, i18n.Textf("warning: the account number in %s is also a card number, but was not listed as a card, because a different card is named too; report that number as a card in a separate record",
 			i18n.Count(result.WithOtherCard, "record")))
 	}
-	if result.UnsupportedCards > 0 {
-		w.add(WarnCardsLeftOut, i18n.Textf("warning: the account number in %s is also a card number, but was not listed as a card; ask the hub to raise the network's protocol to 11, then import the list again",
-			i18n.Count(result.UnsupportedCards, "record")))
-	}
 }
 
 func (p *ImportPlan) warnOfOldFile(w *Warnings, result *client.ImportResult) {
@@ -168,12 +164,8 @@ func (w *Warnings) addSuspended(result *client.ImportResult) {
 	listings := i18n.Count(result.Suspended, "listing")
 	switch {
 	case result.Suspended == 0:
-	case result.Suspended == 1 && result.LacksUndo:
-		w.add(WarnStaySuspended, i18n.Textf("1 listing stays suspended by the hub. If this list is correct, ask the hub to resume the listing"))
 	case result.Suspended == 1:
 		w.add(WarnStaySuspended, i18n.Textf("1 listing stays suspended by the hub. If this list is correct, ask the hub to resume the listing. Alternatively, undo the earlier import with \"risknet list undo\" and repeat this import"))
-	case result.LacksUndo:
-		w.add(WarnStaySuspended, i18n.Textf("%s stay suspended by the hub. If this list is correct, ask the hub to resume them", listings))
 	default:
 		w.add(WarnStaySuspended, i18n.Textf("%s stay suspended by the hub. If this list is correct, ask the hub to resume them. Alternatively, undo the earlier import with \"risknet list undo\" and repeat this import", listings))
 	}

@@ -2,7 +2,6 @@ package usecase
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"strconv"
 	"strings"
@@ -67,7 +66,6 @@ type LiftPlan struct {
 }
 
 type liftNode interface {
-	networkReader
 	weightReader
 	listingFinder
 }
@@ -109,7 +107,7 @@ func (r Lift) Plan(ctx context.Context, node liftNode) (*LiftPlan, error) {
 	}
 	plan.NeedsConfirmation = r.File != nil || len(plan.IDs) > maxUnconfirmedLifts || areFromSeveralImports(plan.Listings)
 	plan.NeedsSecondPerson = true
-	plan.CanUndo = plan.canUndo(ctx, node)
+	plan.CanUndo = plan.canUndo(node)
 	return plan, nil
 }
 
@@ -185,9 +183,6 @@ func (r Lift) verifyReporters(ctx context.Context, node liftNode) error {
 		return nil
 	}
 	reporters, err := finder.LookupReporters(ctx, r.IDs...)
-	if errors.Is(err, errors.ErrUnsupported) {
-		return nil // an older node
-	}
 	if err != nil {
 		return err
 	}
@@ -233,15 +228,11 @@ func kindsOfCase(listing *apiv1.Listing) (kinds i18n.List) {
 }
 
 // canUndo is false if in doubt: the ids that the hub lifts may be another institution's.
-func (p *LiftPlan) canUndo(ctx context.Context, node liftNode) bool {
+func (p *LiftPlan) canUndo(node liftNode) bool {
 	mayBeForeign := len(p.Listings) == 0 && node.Profile().Role() == identity.RoleHub
 	hasUndisputed := slices.ContainsFunc(p.Listings, func(l *apiv1.Listing) bool { return l.State != risk.Disputed.String() })
 	concedesAll := len(p.Listings) > 0 && !hasUndisputed
-	if mayBeForeign || concedesAll || p.Reason == risk.LiftWrongReport {
-		return false
-	}
-	network, err := node.Network(ctx)
-	return err == nil && network.Protocol >= client.UndoProtocol
+	return !mayBeForeign && !concedesAll && p.Reason != risk.LiftWrongReport
 }
 
 // areFromSeveralImports reports whether the listings come from different lists, or were reported more than

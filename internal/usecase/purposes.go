@@ -32,16 +32,12 @@ const WarnPurposesNotEnforced WarningKind = "purposes not enforced"
 
 // purposesHub is the hub's node, as far as a change of purposes needs it.
 type purposesHub interface {
-	networkReader
 	FindInstitution(ctx context.Context, reporter string) (*apiv1.Institution, error)
 	Status(ctx context.Context) ([]*apiv1.StatusRow, error)
 }
 
 // Plan fails with the kind [problem.Exists] if the institution has the wanted purposes already.
 func (r SetPurposes) Plan(ctx context.Context, hub purposesHub) (*PurposesPlan, error) {
-	if err := requirePurposesProtocol(ctx, hub); err != nil {
-		return nil, err
-	}
 	institution, err := hub.FindInstitution(ctx, r.Reporter.String())
 	if err != nil {
 		return nil, err
@@ -60,16 +56,6 @@ func (r SetPurposes) Plan(ctx context.Context, hub purposesHub) (*PurposesPlan, 
 		plan.warnOfNodesWithoutReporter(ctx, hub, r.Name)
 	}
 	return plan, nil
-}
-
-func requirePurposesProtocol(ctx context.Context, hub networkReader) error {
-	needed := risk.KindSetPurposes.Protocol()
-	network, err := hub.Network(ctx)
-	if err != nil || network.Protocol >= needed {
-		return err
-	}
-	return problem.Errorf("protocol: this needs protocol %d, but the network uses protocol %d; %s, or upgrade the protocol (risknet cluster protocol)",
-		needed, network.Protocol, i18n.Textf("leave the institution's purposes as they are"))
 }
 
 func validatePurposes(params *risk.SetPurposes, institution *apiv1.Institution) error {

@@ -10,7 +10,6 @@ import (
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/risk"
-	"github.com/risknet/risknet/testnet"
 )
 
 // hubWithUnawareNode says that a node of member-1 lacks the setting reporter.
@@ -56,13 +55,5 @@ func TestPurposesAreSet(t *testing.T) {
 		if institution.Purposes != c.want.String() {
 			t.Errorf("got the purposes %s, want %s", institution.Purposes, c.want)
 		}
-	}
-}
-
-func TestPurposesNeedTheirProtocol(t *testing.T) {
-	n := startNetwork(t, 1, func(o *testnet.Options) { o.Protocol = risk.KindSetPurposes.Protocol() - 1 })
-	_, err := usecase.SetPurposes{Remove: risk.AllPurposes}.Plan(t.Context(), n.connect("hub"))
-	if problem.FieldOf(err) != "protocol" {
-		t.Errorf("got %v, want an error about the protocol", err)
 	}
 }

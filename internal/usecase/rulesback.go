@@ -37,9 +37,6 @@ func (r RollBackRules) Plan(ctx context.Context, node explain.Node) (*RulesPlan,
 	if r.To == 0 {
 		plan.node = node
 	} else {
-		if err := state.require(risk.KindRestoreRules, i18n.Textf("use risknet rules activate %d", r.To)); err != nil {
-			return nil, err
-		}
 		plan.Params = &risk.RestoreRules{From: from, To: r.To}
 	}
 	if r.To == state.Active {
@@ -97,9 +94,6 @@ func (r SwitchRule) Plan(ctx context.Context, node explain.Node) (*RulesPlan, er
 	}
 	state, err := ReadRulesState(ctx, node)
 	if err != nil {
-		return nil, err
-	}
-	if err := state.require(risk.KindSwitchRule, i18n.Textf("publish a rule set without the rule")); err != nil {
 		return nil, err
 	}
 	if state.Active == 0 {

@@ -18,7 +18,6 @@ import (
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
-	"github.com/risknet/risknet/rules/industry"
 )
 
 // The warnings of the jobs on the hub's rule sets.
@@ -47,24 +46,14 @@ func ReadRulesState(ctx context.Context, node explain.Node) (*RulesState, error)
 }
 
 // CanStage reports whether a new set can run beside the one in force.
-func (s *RulesState) CanStage() bool { return s.Active != 0 && s.allows(risk.KindSetRulesStage) }
+func (s *RulesState) CanStage() bool { return s.Active != 0 }
 
 // CanRestore reports whether [RollBackRules] can name an earlier set.
-func (s *RulesState) CanRestore() bool { return s.Active != 0 && s.allows(risk.KindRestoreRules) }
+func (s *RulesState) CanRestore() bool { return s.Active != 0 }
 
-func (s *RulesState) allows(kind risk.CommandKind) bool { return s.network.Protocol >= kind.Protocol() }
-
-func (s *RulesState) require(kind risk.CommandKind, alternative i18n.Text) error {
-	if s.allows(kind) {
-		return nil
-	}
-	return problem.Errorf("protocol: this needs protocol %d, but the network uses protocol %d; %s, or upgrade the protocol (risknet cluster protocol)",
-		kind.Protocol(), s.network.Protocol, alternative)
-}
-
-// needsApproval reports whether several hub keys must put a set in force. That rule came with RestoreRules.
+// needsApproval reports whether several hub keys must put a set in force.
 func (s *RulesState) needsApproval(source []byte) bool {
-	return s.allows(risk.KindRestoreRules) && !explain.WasInForce(s.RuleSetsResponse, source)
+	return !explain.WasInForce(s.RuleSetsResponse, source)
 }
 
 // VerifyKeysToActivate fails if a set could be published, but not be put in force with the author's keys.
@@ -179,7 +168,7 @@ type ActivateRules struct {
 	StopLimitPPM uint32
 }
 
-// Plan chooses the command. Only a stop limit needs a protocol with stages.
+// Plan chooses the command. Only a stop limit needs [StageRules].
 func (r ActivateRules) Plan(ctx context.Context, node explain.Node) (*RulesPlan, error) {
 	state, err := ReadRulesState(ctx, node)
 	if err != nil {
@@ -233,10 +222,6 @@ func (r StageRules) Plan(ctx context.Context, node explain.Node) (*RulesPlan, er
 	if err != nil {
 		return nil, err
 	}
-	err = state.require(risk.KindSetRulesStage, i18n.Textf("use risknet rules activate %d without --may-stop", r.Version))
-	if err != nil {
-		return nil, err
-	}
 	params := &risk.SetRulesStage{Version: r.Version, Stage: r.Stage}
 	params.Institutions = slices.Compact(slices.Sorted(slices.Values(r.Institutions)))
 	if err := verifyStagedInstitutions(ctx, node, params.Institutions); err != nil {
@@ -283,14 +268,4 @@ func verifyStagedInstitutions(ctx context.Context, node explain.Node, institutio
 		return problem.Errorf("%w; did you mean %q?", err, nearest)
 	}
 	return err
-}
-
-// StarterRules returns the built-in rule set in a form that the network accepts. If the node does not
-// answer, it returns the complete set, and the job that uses it fails later.
-func StarterRules(ctx context.Context, node networkReader) []byte {
-	network, err := node.Network(ctx)
-	if err == nil && network.Protocol < industry.CompleteProtocol {
-		return industry.Source
-	}
-	return industry.Complete
 }

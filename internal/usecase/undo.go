@@ -23,9 +23,8 @@ type UndoAction int
 
 // The actions. Only the hub may take the last three.
 const (
-	UndoRevert      UndoAction = iota
-	UndoEndAsErrors            // for protocols without undo: end the new listings as false reports
-	UndoAsAbuse                // revert, and count each report as a false one
+	UndoRevert  UndoAction = iota
+	UndoAsAbuse            // revert, and count each report as a false one
 	UndoSuspend
 	UndoResume // end the suspension of the same range
 )
@@ -87,8 +86,6 @@ type UndoPlan struct {
 	Skips  Warnings // one for each reason why reports stay as they are
 	// IsForeign is set if the hub acts on another institution's changes.
 	IsForeign bool
-	// Obstacle is why the network's protocol rules the action out. The plan can still be shown.
-	Obstacle error
 
 	note string
 }
@@ -122,14 +119,13 @@ func (r Undo) Plan(ctx context.Context, node undoNode, progress func(found int))
 	}
 	plan.Count = plan.count()
 	plan.addSkips()
-	if plan.IsEstimate && !r.Action.IsSuspension() && network.Protocol >= client.UndoProtocol {
+	if plan.IsEstimate && !r.Action.IsSuspension() {
 		plan.Warnings.add(UndoIsEstimate, i18n.Textf("no node has previewed this undo, so it may undo fewer changes than shown"))
 	}
 	if r.ForDraft && !r.Action.IsSuspension() {
 		plan.fitDraft()
 	}
 	if plan.Count > 0 {
-		plan.Obstacle = plan.validateProtocol(network.Protocol)
 		plan.NeedsConfirmation, plan.NeedsSecondPerson = true, true
 	}
 	return plan, nil
@@ -160,8 +156,6 @@ func (p *UndoPlan) count() int {
 		return p.InForce()
 	case UndoResume:
 		return p.Suspended()
-	case UndoEndAsErrors:
-		return p.NewListings.Total()
 	case UndoAsAbuse:
 		return p.Changes() + p.EndedByEarlierUndo()
 	default:
@@ -175,23 +169,6 @@ func (p *UndoPlan) fitDraft() {
 			problem.Remedy("once the draft is signed and sent, run the same command again for the rest",
 				"once the draft is signed and sent, undo the upload again for the rest"))
 	}
-}
-
-// validateProtocol allows UndoEndAsErrors only where the protocol has no undo, because it costs weight.
-func (p *UndoPlan) validateProtocol(protocol uint32) error {
-	hasUndo := protocol >= client.UndoProtocol
-	switch {
-	case p.Action == UndoEndAsErrors && hasUndo:
-		return problem.Usage.Errorf("as-errors: the network uses protocol %d, which can undo an import without counting its listings as false reports; omit --as-errors", protocol)
-	case p.Action == UndoEndAsErrors || p.Action.IsSuspension() || hasUndo:
-		return nil
-	}
-	remedy := problem.Remedy("the hub can raise the version with risknet cluster protocol.", "lift the listings one by one")
-	if n := p.NewListings.Total(); n > 0 {
-		remedy = problem.Remedy("the hub can raise the version with risknet cluster protocol. Until then, you can use --as-errors to lift the %s. Each counts as a false report against its reporter, and no other changes are undone",
-			"lift the listings one by one", i18n.Count(n, "new listing"))
-	}
-	return problem.Errorf("protocol: the network uses protocol %d, but undo requires protocol %d; %s", protocol, client.UndoProtocol, remedy)
 }
 
 // undoSkipTexts has the reasons of [client.UndoPlan.UnchangedByReason] that have no remedy.
@@ -260,17 +237,12 @@ type UndoResult struct {
 
 // Apply sends the commands. After an interruption, plan the same range again. progress may be nil.
 func (p *UndoPlan) Apply(ctx context.Context, to client.Sender, progress func(done int)) (result UndoResult, err error) {
-	if p.Obstacle != nil {
-		return result, p.Obstacle
-	}
 	run := &client.UndoRun{Sender: to, Progress: progress}
 	switch p.Action {
 	case UndoSuspend:
 		result.UndoResult, err = run.Suspend(ctx, p.UndoPlan, risk.ItemSuspend, p.note)
 	case UndoResume:
 		result.UndoResult, err = run.Suspend(ctx, p.UndoPlan, risk.ItemResume, p.note)
-	case UndoEndAsErrors:
-		result.UndoResult, err = run.EndAsErrors(ctx, p.UndoPlan)
 	default:
 		result.UndoResult, err = run.Undo(ctx, p.UndoPlan, p.Action == UndoAsAbuse)
 	}

@@ -1,14 +1,9 @@
 package usecase_test
 
 import (
-	"cmp"
-	"context"
 	"testing"
 	"time"
 
-	"google.golang.org/protobuf/proto"
-
-	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/usecase"
@@ -30,22 +25,6 @@ func TestUndoRanges(t *testing.T) {
 	}
 }
 
-// nodeWithProtocol pretends that another protocol is in force.
-type nodeWithProtocol struct {
-	*client.Client
-	protocol uint32
-}
-
-func (n nodeWithProtocol) Network(ctx context.Context) (*apiv1.NetworkResponse, error) {
-	network, err := n.Client.Network(ctx)
-	if err != nil {
-		return nil, err
-	}
-	network = proto.CloneOf(network)
-	network.Protocol = cmp.Or(n.protocol, network.Protocol)
-	return network, nil
-}
-
 func TestUndo(t *testing.T) {
 	n := startNetwork(t, 2, func(options *testnet.Options) {
 		options.Tune = func(c *config.Config) { c.Limits.SizeWait = 200 * time.Millisecond } // for a range beyond the ledger
@@ -54,16 +33,14 @@ func TestUndo(t *testing.T) {
 	wrong := n.listRows(member, "wrong", merchantRows("0102/W1", "0102/W2", "0102/W3")...)
 	right := n.listRows(member, "right", merchantRows("0102/R1")...)
 	reporter := member.Profile().Reporter
-	const old = client.UndoProtocol - 1
 
 	for _, c := range []struct {
-		name            string
-		node            *client.Client
-		protocol        uint32
-		request         usecase.Undo
-		fault, obstacle string
-		count           int
-		warning, skip   usecase.WarningKind
+		name          string
+		node          *client.Client
+		request       usecase.Undo
+		fault         string
+		count         int
+		warning, skip usecase.WarningKind
 	}{
 		{name: "an own import", node: member, request: usecase.Undo{To: wrong.Size}, count: 3},
 		{name: "two lists in the range", node: member, request: usecase.Undo{To: right.Size}, count: 3, skip: usecase.UndoSkips},
@@ -75,14 +52,10 @@ func TestUndo(t *testing.T) {
 		{name: "a member suspends", node: member, request: usecase.Undo{Action: usecase.UndoSuspend}, fault: "only the hub suspends"},
 		{name: "own abuse", node: hub, request: usecase.Undo{Action: usecase.UndoAsAbuse}, fault: "only for another institution"},
 		{name: "no reporting id", node: hub, request: usecase.Undo{Reporter: "x"}, fault: "reporter: "},
-		{name: "errors despite undo", node: member, request: usecase.Undo{To: wrong.Size, Action: usecase.UndoEndAsErrors}, count: 3, obstacle: "omit --as-errors"},
-		{name: "an old protocol", node: member, protocol: old, request: usecase.Undo{To: wrong.Size}, count: 3, obstacle: "--as-errors to lift the 3 new listings. Each counts as a false report"},
-		{name: "errors under an old protocol", node: member, protocol: old, request: usecase.Undo{To: wrong.Size, Action: usecase.UndoEndAsErrors}, count: 3},
-		{name: "a suspension under an old protocol", node: hub, protocol: old, request: usecase.Undo{To: wrong.Size, Reporter: reporter, Action: usecase.UndoSuspend}, count: 3},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			c.request.From = wrong.From
-			plan, err := c.request.Plan(t.Context(), nodeWithProtocol{c.node, c.protocol}, nil)
+			plan, err := c.request.Plan(t.Context(), c.node, nil)
 			if c.fault != "" {
 				wantFaultWith(t, err, c.fault)
 				return
@@ -93,12 +66,6 @@ func TestUndo(t *testing.T) {
 			}
 			wantOnlyWarning(t, plan.Warnings, c.warning)
 			wantOnlyWarning(t, plan.Skips, c.skip)
-			if c.obstacle == "" {
-				must(t, plan.Obstacle)
-				return
-			}
-			_, err = plan.Apply(t.Context(), n.author(c.node), nil)
-			wantFaultWith(t, err, c.obstacle)
 		})
 	}
 

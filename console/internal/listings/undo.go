@@ -71,7 +71,6 @@ func (h *Handlers) undoPage(pc *web.Page) error {
 type undoView struct {
 	*undoTask
 	Plan              *web.Plan
-	Obstacle          *web.ErrorView
 	Skips             []string // of the Result
 	Reporter, BackURL string
 	OtherName         string // set if the hub acts on another institution's upload
@@ -82,7 +81,7 @@ func (h *Handlers) undoTaskPage(pc *web.Page) error {
 	if task == nil {
 		return err
 	}
-	page := undoView{undoTask: task, Plan: describeUndo(pc, task.Undo), Obstacle: pc.ExplainError(task.Undo.Obstacle)}
+	page := undoView{undoTask: task, Plan: describeUndo(pc, task.Undo)}
 	page.BackURL = "listings?view=" + uploadsView
 	if task.Result != nil {
 		page.Skips = pc.WarningLines(task.Result.Skips)
@@ -104,8 +103,6 @@ func (h *Handlers) planUndo(pc *web.Page) (*web.Plan, error) {
 	switch {
 	case err != nil:
 		return nil, err
-	case undo.Obstacle != nil:
-		return nil, undo.Obstacle
 	case undo.Count == 0 || undo.IsForeign || undo.Action != usecase.UndoRevert: // a proposal keeps only the range
 		return nil, web.Errorf("range: contains none of your changes that can still be undone; check the numbers")
 	}

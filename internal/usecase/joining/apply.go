@@ -79,7 +79,6 @@ func (w *Welcome) verifyNodeRecorded(ctx context.Context, hub *client.Client) er
 		return problem.Errorf("answer: the hub has since removed node %s; ask the hub why", w.Terms().Node)
 	}
 	w.NetworkNodes, w.OwnNode = network.Nodes, network.Nodes[index]
-	w.protocol = network.Protocol
 	return nil
 }
 

@@ -27,9 +27,8 @@ type Welcome struct {
 	// SealingStep is also set by [Welcome.Join].
 	SealingStep SealingStep
 
-	dir      Applicant
-	answer   answerBody
-	protocol uint32 // the network's; set with NetworkNodes
+	dir    Applicant
+	answer answerBody
 }
 
 // Open unseals and verifies an answer. It changes nothing.

@@ -68,10 +68,7 @@ func (w *Welcome) listsOtherSealingKeys() bool {
 
 // getsSealingKey excludes an auditor, whose key gives access to every complaint and is therefore its own choice.
 func (w *Welcome) getsSealingKey(stage string) bool {
-	if w.Terms().Role != identity.RoleMember || stage == risk.StageQuarantined.String() {
-		return false
-	}
-	return w.protocol >= risk.FirstProtocolWithDuties || stage == risk.StageLive.String()
+	return w.Terms().Role == identity.RoleMember && stage != risk.StageQuarantined.String()
 }
 
 // saveSealingKey keeps the key of an interrupted run.

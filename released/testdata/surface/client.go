@@ -128,8 +128,6 @@ func _(x *client.ImportResult) {
 	use[uint64](x.Size)
 	use[uint64](x.From)
 	use[bool](x.CanUndo)
-	use[bool](x.LacksUndo)
-	use[bool](x.CoversInterruptedRuns)
 	use[int](x.Suspended)
 }
 

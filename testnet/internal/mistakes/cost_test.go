@@ -16,7 +16,7 @@ func (g *game) verifyCost(u undo, alternative *shadowLedger) {
 		return isCurrent(l) && must(risk.ParseItemID(l.Id)).Leaf >= u.from && !g.isStillCurrent(l)
 	}, allSlots()...)
 	// Abuse is also charged for reports that had ended before, and these cannot be lifted.
-	if len(ended) == 0 || u.isAbuse || g.protocol < mendedProtocol {
+	if len(ended) == 0 || u.isAbuse {
 		return
 	}
 	g.exercise(costRule)

@@ -6,8 +6,6 @@ import (
 	"slices"
 	"testing"
 	"time"
-
-	"github.com/risknet/risknet/risk"
 )
 
 const merchantA, merchantB merchantSet = 1, 2
@@ -49,7 +47,7 @@ var foundSequences = map[string][]step{
 func TestFoundSequences(t *testing.T) {
 	for name, steps := range foundSequences {
 		t.Run(name, func(t *testing.T) {
-			result := play(t, sequence{risk.ProtocolVersion, steps}, tally{})
+			result := play(t, sequence{steps}, tally{})
 			if result.failure != nil {
 				t.Fatal(&result)
 			}

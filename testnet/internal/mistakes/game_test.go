@@ -10,22 +10,15 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
-
-	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/risk"
 )
-
-// mendedProtocol is the first protocol with today's rules for errors and suspensions.
-const mendedProtocol = 9
 
 // game plays one sequence on a network of its own.
 type game struct {
 	network
-	ctx      context.Context
-	protocol uint32
-	counts   tally
-	played   []step
-	story    []string
+	ctx    context.Context
+	counts tally
+	played []step
+	story  []string
 
 	now         *snapshot // after the last step
 	history     history
@@ -44,7 +37,7 @@ type outcome struct {
 
 func (o *outcome) String() string {
 	story := strings.Join(o.story, "\n  ")
-	return fmt.Sprintf("The network starts with protocol %d.\n  %s\nBroken: %v", o.played.protocol, story, o.failure)
+	return fmt.Sprintf("The game:\n  %s\nBroken: %v", story, o.failure)
 }
 
 func play(t *testing.T, s sequence, counts tally) (result outcome) {
@@ -55,17 +48,17 @@ func play(t *testing.T, s sequence, counts tally) (result outcome) {
 	defer os.RemoveAll(dir)
 	synctest.Test(t, func(*testing.T) {
 		ctx, stop := context.WithCancel(context.Background())
-		g := &game{ctx: ctx, protocol: s.protocol, counts: counts, suspensions: map[string]suspension{}}
+		g := &game{ctx: ctx, counts: counts, suspensions: map[string]suspension{}}
 		defer g.close()
 		defer stop()
 		result.failure = catchFailure(func() {
-			g.start(ctx, dir, s.protocol)
+			g.start(ctx, dir)
 			g.observe()
 			for _, next := range s.steps {
 				g.playStep(next)
 			}
 		})
-		result.played, result.story = sequence{s.protocol, g.played}, g.story
+		result.played, result.story = sequence{g.played}, g.story
 	})
 	return result
 }
@@ -117,16 +110,6 @@ func (g *game) passTime(s step) {
 		g.tell("%s pass", pause)
 	}
 	g.advanceClocks(pause)
-	g.observeForeignChange()
-}
-
-func (g *game) raiseProtocol(step) {
-	if g.protocol == risk.ProtocolVersion {
-		return
-	}
-	g.protocol++
-	g.tell("the hub raises the protocol to %d", g.protocol)
-	must(client.RaiseProtocol(g.ctx, g.hub.Client, g.hub.author, g.protocol))
 	g.observeForeignChange()
 }
 

@@ -12,7 +12,6 @@ type change struct {
 	reporter int
 	from, to uint64
 
-	protocol  uint32
 	earlier   *snapshot // before the change
 	merchants []merchant
 	errors    int // charged for the change and for its undos
@@ -50,13 +49,6 @@ func (h *history) removeLastChange(place slot) {
 	h.stacks[place] = h.stacks[place][:len(h.stacks[place])-1]
 }
 
-// hasChangeBefore reports whether a merchant was reported before the network had a protocol.
-func (h *history) hasChangeBefore(protocol uint32, m merchant) bool {
-	return slices.ContainsFunc(h.changes, func(c *change) bool {
-		return c.protocol < protocol && slices.Contains(c.merchants, m)
-	})
-}
-
 // pick selects a change for a step. In one of eight steps it may have been undone before.
 func (h *history) pick(s step) (c *change, isFound bool) {
 	candidates := slices.Clone(h.changes)
@@ -74,7 +66,7 @@ func changedSlots(before, after *snapshot) []slot {
 
 // observeChange completes c after its command has run, and records it.
 func (g *game) observeChange(c *change) {
-	c.protocol, c.earlier = g.protocol, g.observe()
+	c.earlier = g.observe()
 	c.errors = newErrors(c.earlier, g.now, c.reporter)
 	slots := changedSlots(c.earlier, g.now)
 	for _, place := range slots {

@@ -49,10 +49,10 @@ type party struct {
 }
 
 // start starts four nodes, which run until ctx is canceled.
-func (n *network) start(ctx context.Context, dir string, protocol uint32) {
+func (n *network) start(ctx context.Context, dir string) {
 	n.wires = sim.NewSwitch(1)
 	n.plan = must(testnet.NewPlan(testnet.Options{
-		Dir: dir, Nodes: 4, Voters: 1, Protocol: protocol, Now: time.Now(), Tune: tuneNode,
+		Dir: dir, Nodes: 4, Voters: 1, Now: time.Now(), Tune: tuneNode,
 		Institutions: []string{"hub", walletName, acquirerName, acquirerName},
 	}))
 	for _, planned := range n.plan.Nodes {

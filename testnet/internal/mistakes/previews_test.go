@@ -21,7 +21,7 @@ func (g *game) verifyUndoPreview(u undo, plan *client.UndoPlan, result client.Un
 	if promised != (undoCounts{}) {
 		g.exercise("the preview of an undo")
 	}
-	if u.protocol < client.UndoProtocol || g.now.at.Sub(u.earlier.at) > 7*day {
+	if g.now.at.Sub(u.earlier.at) > 7*day {
 		g.exercise("the preview of an undo, without the earlier versions")
 	}
 	reported := undoCounts{result.Ended, result.Restored, result.Reinstated}
@@ -41,7 +41,7 @@ func (g *game) verifyUndoPreview(u undo, plan *client.UndoPlan, result client.Un
 }
 
 // countUndone counts the differences between the listings before an undo and now. A restored version
-// may have expired meanwhile. Protocol 8 also reinstates such a version, although it stays ended.
+// may have expired meanwhile.
 func (g *game) countUndone(before *snapshot) (counts undoCounts) {
 	for _, l := range before.filter(isCurrent, allSlots()...) {
 		switch now := g.now.find(l.Id); {
@@ -51,8 +51,7 @@ func (g *game) countUndone(before *snapshot) (counts undoCounts) {
 			counts.restored++
 		}
 	}
-	isBack := func(l *apiv1.Listing) bool { return isCurrent(l) || isExpired(l) && g.protocol < mendedProtocol }
-	for _, l := range g.now.filter(isBack, allSlots()...) {
+	for _, l := range g.now.filter(isCurrent, allSlots()...) {
 		earlier := before.find(l.Id)
 		if earlier == nil && isCurrent(l) || earlier.GetState() == risk.Withdrawn.String() {
 			counts.reinstated++

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -53,8 +52,7 @@ func (g *game) canRestore(c *change, place slot) bool {
 	if len(older) == 0 {
 		return true
 	}
-	isVersionKept := c.protocol >= client.UndoProtocol &&
-		g.now.at.Sub(c.earlier.at).Milliseconds() < risk.EarlierVersionMillis
+	isVersionKept := g.now.at.Sub(c.earlier.at).Milliseconds() < risk.EarlierVersionMillis
 	return isVersionKept && !slices.ContainsFunc(older, func(l *apiv1.Listing) bool {
 		isConceded := isDisputed(l) && !g.isStillCurrent(l) // a withdrawal concedes an open complaint
 		return isConceded || l.ExpiresAtMs <= nowMillis()
@@ -74,7 +72,7 @@ func (g *game) verifyAnswer(c *change, m merchant) {
 		}
 	}
 	// The advice also depends on the weight, which falls with an error and with age.
-	hasSameWeights := g.now.at.Sub(c.earlier.at) < time.Hour && c.protocol == g.protocol
+	hasSameWeights := g.now.at.Sub(c.earlier.at) < time.Hour
 	for i, reporter := range g.now.reporters {
 		hasSameWeights = hasSameWeights && reporter.Precision == c.earlier.reporters[i].Precision
 	}
@@ -85,10 +83,6 @@ func (g *game) verifyAnswer(c *change, m merchant) {
 	got, want := describeReasons(now), describeReasons(before)
 	if hasSameWeights {
 		got, want = got+", advice "+now.Advice, want+", advice "+before.Advice
-	}
-	// A listing from before protocol 8 gets its one delay of 72 hours with its first revision. The undo
-	// keeps that delay, because otherwise each revision and undo would start another one.
-	if hasSameWeights && !g.history.hasChangeBefore(risk.FirstProtocolWithSettlement, m) {
 		got, want = got+", settlement "+now.Settlement, want+", settlement "+before.Settlement
 	}
 	if got != want {
@@ -113,7 +107,7 @@ func (g *game) verifyOneError(u undo) {
 			return
 		}
 	}
-	if u.isAbuse || u.protocol < mendedProtocol {
+	if u.isAbuse {
 		return
 	}
 	g.exercise(oneErrorRule)

@@ -7,14 +7,11 @@ import (
 	"strings"
 
 	"pgregory.net/rapid"
-
-	"github.com/risknet/risknet/risk"
 )
 
 // sequence is the input of one game.
 type sequence struct {
-	protocol uint32 // with which the network starts
-	steps    []step
+	steps []step
 }
 
 // step is an action with its arguments. It names no listing and no ledger index, so it stays
@@ -78,7 +75,6 @@ var actions = []struct {
 	{"complain", 3, (*game).complain},
 	{"answer complaint", 2, (*game).answerComplaint},
 	{"erase", 2, (*game).erase},
-	{"raise protocol", 7, (*game).raiseProtocol},
 	{"pass time", 10, (*game).passTime},
 	{"start escrow", 6, (*game).startEscrow},
 	{"add order", 2, (*game).addOrder},
@@ -90,8 +86,7 @@ var actions = []struct {
 }
 
 func drawSequence(t *rapid.T) sequence {
-	const newest = risk.ProtocolVersion
-	s := sequence{protocol: drawOne(t, []uint32{newest, newest, newest, newest, newest, 8, 7, 7})}
+	var s sequence
 	var names []string
 	for _, action := range actions {
 		for range action.weight {

@@ -16,9 +16,8 @@ const (
 
 // suspension is why a listing is suspended.
 type suspension struct {
-	entry    string  // names its entry at the hub; see nameSuspension
-	of       *change // nil if single listings were suspended
-	protocol uint32
+	entry string  // names its entry at the hub; see nameSuspension
+	of    *change // nil if single listings were suspended
 }
 
 // isEndedByUndoOf reports whether the undo of c restores a version from before the suspended import.
@@ -26,7 +25,6 @@ func (s suspension) isEndedByUndoOf(c *change) bool { return s.of != nil && c.fr
 
 // recordSuspension attributes the listings that were suspended since before to s.
 func (g *game) recordSuspension(before *snapshot, s suspension) {
-	s.protocol = g.protocol
 	for _, l := range g.now.filter(isSuspended, allSlots()...) {
 		if !isSuspended(before.find(l.Id)) {
 			g.suspensions[l.Id] = s
@@ -39,7 +37,7 @@ func (g *game) verifyEndedSuspensions(mayEnd func(suspension) bool) {
 	for _, l := range g.now.filter(isInForce, allSlots()...) {
 		s, wasSuspended := g.suspensions[l.Id]
 		delete(g.suspensions, l.Id)
-		if !wasSuspended || s.protocol < mendedProtocol {
+		if !wasSuspended {
 			continue
 		}
 		g.exercise(suspensionRule)
@@ -51,7 +49,7 @@ func (g *game) verifyEndedSuspensions(mayEnd func(suspension) bool) {
 
 func (g *game) verifyResumed(c *change) {
 	for _, l := range g.now.filter(isSuspended, allSlots()...) {
-		if s := g.suspensions[l.Id]; s.of == c && s.protocol >= mendedProtocol {
+		if s := g.suspensions[l.Id]; s.of == c {
 			failf(suspensionRule, "%s is still suspended", l.Id)
 		}
 	}
@@ -63,9 +61,6 @@ func (g *game) verifySuspensionEntries() {
 		s, isKnown := g.suspensions[l.Id]
 		if !isKnown {
 			failf(suspensionRule, "%s is suspended, but its last suspension has ended", l.Id)
-		}
-		if s.protocol < mendedProtocol {
-			return
 		}
 		want[s.entry]++
 	}

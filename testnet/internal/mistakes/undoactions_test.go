@@ -42,9 +42,6 @@ func (g *game) undoAsHub(s step) {
 }
 
 func (g *game) runUndo(u undo) {
-	if g.protocol < client.UndoProtocol {
-		return
-	}
 	if u.isAbuse {
 		g.tell("%s undoes %s as abuse", u.by.name, u.change)
 	} else {
@@ -114,7 +111,7 @@ func (g *game) runSuspend(c *change, op risk.ItemOp) (before *snapshot) {
 	g.verifySuspendPreview(before, plan, op, result)
 	for _, place := range changedSlots(before, g.now) {
 		// The undo of an import also ends its suspension.
-		if g.protocol < mendedProtocol || !g.history.isLastChange(place, c) {
+		if !g.history.isLastChange(place, c) {
 			g.history.recordForeignChange(place)
 		}
 	}

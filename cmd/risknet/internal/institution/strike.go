@@ -51,10 +51,6 @@ JSON: {"reporter","struck","errors","size"}. "errors" is the number of errors th
 }
 
 func (o *strikeOptions) strike(cmd *cobra.Command, c *client.Client, signer *client.Author) error {
-	err := cli.RequireProtocol(cmd, c, risk.KindStrikeErrors.Protocol(), "leave the institution's error count unchanged")
-	if err != nil {
-		return err
-	}
 	reporter, err := shared.ResolveReporterID(cmd, c, o.reporter)
 	if err != nil {
 		return err

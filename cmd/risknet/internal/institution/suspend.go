@@ -14,7 +14,6 @@ import (
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -52,10 +51,6 @@ output lists the commands to run.
 To undo a suspension within a day, run "risknet institution advance" and set --to to the previous
 stage. After that day, the institution can only leave the network (--to exited).
 
-If the network's protocol version is below 4, a suspension cannot be undone. So in a terminal, the
-command quarantines a live institution instead, which stops its reports and can be undone. Pass
---for-good to suspend it anyway.
-
 The command also lists the institution's remaining permits for payment products (see "risknet
 permit"). Pass --revoke-products to revoke these permits.
 
@@ -66,7 +61,7 @@ JSON: {"reporter","stage","size"}.`,
 	}
 	cmd.Flags().StringVar(&o.reporter, "reporter", "", "the `institution`, by its reporter id or its name (required)")
 	cmd.Flags().StringVar(&o.comment, "comment", "", "a one-line comment, which is stored in the ledger")
-	cmd.Flags().BoolVar(&forGood, "for-good", false, "suspend the institution even if the suspension cannot be undone")
+	cmd.Flags().BoolVar(&forGood, "for-good", false, "require confirmation even if there is no terminal, as in a script")
 	cmd.Flags().BoolVar(&yes, "yes", false, "do not ask for confirmation")
 	cmd.Flags().BoolVar(&revoke, "revoke-products", false, "also revoke the institution's permits for payment products")
 	_ = cmd.MarkFlagRequired("reporter")
@@ -82,66 +77,31 @@ JSON: {"reporter","stage","size"}.`,
 			if err != nil {
 				return err
 			}
-			canBeUndone, err := usecase.CanUndoSuspension(cmd.Context(), c)
-			if err != nil {
-				return err
+			if forGood || cli.IsTerminal(os.Stdin) {
+				if err := askToSuspend(cmd, institution, yes); err != nil {
+					return err
+				}
 			}
-			o.to, err = confirmSuspensionStage(cmd, institution, forGood, yes, cli.IsTerminal(os.Stdin), canBeUndone)
-			if err != nil {
-				return err
-			}
+			o.to = risk.StageSuspended.String()
 			if err := o.advance(cmd); err != nil {
 				return err
 			}
 			if err := o.listOrRevokePermits(cmd, revoke); err != nil {
 				return err
 			}
-			if o.to != risk.StageQuarantined.String() {
-				noteRemainingAccess(cmd, institution)
-				if canBeUndone {
-					cli.Note(cmd, "to undo the suspension within a day: risknet institution advance --reporter %s --to %s",
-						o.reporter, institution.Stage)
-				}
-				return nil
-			}
-			cli.Note(cmd, "%s can no longer send reports", institution)
-			cli.Note(cmd, "to undo the quarantine: risknet institution advance --reporter %s --to live", o.reporter)
-			cli.Note(cmd, "to suspend the institution permanently, wait a day and run: risknet institution suspend --reporter %s --for-good", o.reporter)
+			noteRemainingAccess(cmd, institution)
+			cli.Note(cmd, "to undo the suspension within a day: risknet institution advance --reporter %s --to %s",
+				o.reporter, institution.Stage)
 			return nil
 		})
 	}
 	return cmd
 }
 
-// confirmSuspensionStage asks for confirmation and returns the institution's new stage.
-//
-// The stage is normally "suspended". However, an old protocol cannot undo a suspension. At a
-// terminal, a live institution is then quarantined instead, unless forGood is true.
-//
-// Without a terminal, confirmation is required only if forGood is true.
-func confirmSuspensionStage(
-	cmd *cobra.Command, institution *shared.Member, forGood, yes, isInteractive, canBeUndone bool,
-) (stage string, err error) {
-	suspended := risk.StageSuspended.String()
-	isLive := institution.Stage == risk.StageLive.String()
-	if !forGood && !isInteractive { // scripts always get the suspension they ask for
-		return suspended, nil
-	}
+func askToSuspend(cmd *cobra.Command, institution *shared.Member, yes bool) error {
 	nodes := cmp.Or(strings.Join(institution.Nodes, ", "), cli.Tr("{nodes of an institution}none known"))
-	switch {
-	case canBeUndone:
-		return suspended, cli.Confirm(cmd, yes, "%s is %s (nodes: %s). Once suspended, it cannot send reports or other commands. You can undo the suspension within a day. Suspend it?",
-			institution, cli.GlossedStages.Text(institution.Stage), nodes)
-	case forGood:
-		return suspended, cli.Confirm(cmd, yes, "%s is %s (nodes: %s). Once suspended, it cannot send reports or other commands, and can only leave the network. This cannot be undone. Suspend it?",
-			institution, cli.GlossedStages.Text(institution.Stage), nodes)
-	case isLive:
-		return risk.StageQuarantined.String(), cli.Confirm(cmd, yes, "%s is live (nodes: %s). Once quarantined, it cannot send reports. You can undo the quarantine. Quarantine it?", institution, nodes)
-	case institution.Stage == risk.StageQuarantined.String():
-		return "", problem.Errorf("reporter: %s is already quarantined and cannot send reports; to suspend it permanently, add --for-good", institution)
-	}
-	return suspended, cli.Confirm(cmd, yes, "%s is %s. Once suspended, it must apply again. Suspend it?",
-		institution, cli.GlossedStages.Text(institution.Stage))
+	return cli.Confirm(cmd, yes, "%s is %s (nodes: %s). Once suspended, it cannot send reports or other commands. You can undo the suspension within a day. Suspend it?",
+		institution, cli.GlossedStages.Text(institution.Stage), nodes)
 }
 
 // confirmSuspension asks for confirmation if the command would suspend an institution and runs at a
@@ -155,11 +115,7 @@ func (o *advanceOptions) confirmSuspension(cmd *cobra.Command) error {
 		if err != nil {
 			return err
 		}
-		canBeUndone, err := usecase.CanUndoSuspension(cmd.Context(), c)
-		if err == nil {
-			_, err = confirmSuspensionStage(cmd, institution, true, false, true, canBeUndone)
-		}
-		return err
+		return askToSuspend(cmd, institution, false)
 	})
 }
 

@@ -88,7 +88,7 @@ func runAdd(cmd *cobra.Command, o *importOptions, value string) error {
 			return errors.Join(err, emitUnconfirmed(cmd, []string{value}, &result, &shared.RejectsFile{}, time.Since(start)))
 		}
 		if err != nil {
-			noteUndoCommand(cmd, result.ImportResult)
+			shared.PrintUndoCommand(cmd.ErrOrStderr(), result.ImportResult)
 			return err
 		}
 		if rejectErr != nil {

@@ -283,7 +283,7 @@ func addInspections(cmd *cobra.Command, o *attestOptions) error {
 		shared.NoteWarnings(cmd, applied.Warnings)
 		cli.NoteZone(cmd, c, plan.Rows.AssumedZone())
 		if err := errors.Join(err, rejects.Close(), flagErr); err != nil {
-			noteUndoCommand(cmd, result)
+			shared.PrintUndoCommand(cmd.ErrOrStderr(), result)
 			return err
 		}
 		// A passed inspection counts in result.Ended. If it ended a listing, it also counts in result.Lifted.
@@ -298,7 +298,6 @@ func addInspections(cmd *cobra.Command, o *attestOptions) error {
 			Size:           result.Size,
 			ImportUndoJSON: shared.NewImportUndoJSON(result),
 		}
-		noteEarlierRuns(cmd, c, signer.Reporter, result)
 		if err := cli.Emit(cmd, out, func(w io.Writer) {
 			printInspections(w, &out, rejects)
 			shared.PrintUndoCommand(w, result)

@@ -20,9 +20,9 @@ import (
 )
 
 type undoOptions struct {
-	since, reporter, note                                   string
-	isAbuse, suspend, resume, shouldEndAsErrors, allSources bool
-	dryRun, yes                                             bool
+	since, reporter, note                string
+	isAbuse, suspend, resume, allSources bool
+	dryRun, yes                          bool
 }
 
 func newListUndoCommand() *cobra.Command {
@@ -61,7 +61,6 @@ or when the import is undone.`,
 	f.BoolVar(&o.suspend, "suspend", false, "hub only: suspend the listings instead of undoing the changes; needs only one key")
 	f.BoolVar(&o.resume, "resume", false,
 		"hub only: resume the listings that were suspended with --suspend and this range")
-	f.BoolVar(&o.shouldEndAsErrors, "as-errors", false, "lift the new listings as false reports; only for networks below protocol version 8, which do not support undo")
 	f.StringVar(&o.note, "note", "", "with --suspend or --resume: explanation, as free text")
 	f.BoolVar(&o.dryRun, "dry-run", false, "show what would be undone, but change nothing")
 	f.BoolVar(&o.yes, "yes", false, "do not ask for confirmation")
@@ -72,14 +71,13 @@ or when the import is undone.`,
 // readAction returns the action that the flags select.
 func (o *undoOptions) readAction() (selected usecase.UndoAction, err error) {
 	for action, isSet := range map[usecase.UndoAction]bool{
-		usecase.UndoAsAbuse: o.isAbuse, usecase.UndoEndAsErrors: o.shouldEndAsErrors,
-		usecase.UndoSuspend: o.suspend, usecase.UndoResume: o.resume,
+		usecase.UndoAsAbuse: o.isAbuse, usecase.UndoSuspend: o.suspend, usecase.UndoResume: o.resume,
 	} {
 		if !isSet {
 			continue
 		}
 		if selected != usecase.UndoRevert {
-			return 0, cli.Usagef("suspend: use only one of --suspend, --resume, --abuse and --as-errors")
+			return 0, cli.Usagef("suspend: use only one of --suspend, --resume and --abuse")
 		}
 		selected = action
 	}
@@ -149,9 +147,6 @@ func runUndo(cmd *cobra.Command, o *undoOptions, args []string) error {
 			err := cli.Emit(cmd, out, func(w io.Writer) { printNothingToUndo(w, plan.UndoPlan) })
 			return cmp.Or(err, incompleteUndoError(plan.Refusals, plan.Refusals))
 		}
-		if plan.Obstacle != nil {
-			return plan.Obstacle
-		}
 		if err := cli.Confirm(cmd, o.yes, "Apply this to all nodes in the network?"); err != nil {
 			return err
 		}
@@ -160,9 +155,6 @@ func runUndo(cmd *cobra.Command, o *undoOptions, args []string) error {
 }
 
 func (o *undoOptions) printDryRun(cmd *cobra.Command, plan *usecase.UndoPlan, out *undoJSON) error {
-	if plan.Obstacle != nil {
-		cli.Note(cmd, "without --dry-run, this command would be rejected: %v", plan.Obstacle)
-	}
 	if plan.Action.IsSuspension() {
 		out.applyResult(client.UndoResult{Ended: plan.Count})
 	} else if o.isAbuse {
@@ -196,9 +188,6 @@ func (o *undoOptions) send(cmd *cobra.Command, signer *client.Author, plan *usec
 	}
 	out.applyResult(result.UndoResult)
 	err = cli.Emit(cmd, out, func(w io.Writer) { o.printResult(w, &result) })
-	if o.shouldEndAsErrors { // its plan includes listings that have ended already
-		return err
-	}
 	return cmp.Or(err, incompleteUndoError(plan.Refusals, result.Refusals))
 }
 
@@ -227,7 +216,6 @@ func (o *undoOptions) continueCommand(plan *client.UndoPlan) string {
 		{o.isAbuse, "abuse"},
 		{o.suspend, "suspend"},
 		{o.resume, "resume"},
-		{o.shouldEndAsErrors, "as-errors"},
 	} {
 		if flag.isSet {
 			text += " --" + flag.name
@@ -291,9 +279,6 @@ func printImports(w io.Writer, plan *client.UndoPlan) {
 // reporter's precision, which is the share of its reports that were correct.
 func (o *undoOptions) printHints(w io.Writer, plan *client.UndoPlan) {
 	for i, item := range plan.ImportsToUndoFirst {
-		if o.shouldEndAsErrors { // the protocol cannot undo the later imports
-			break
-		}
 		text := client.UndoCommand(item.From, item.To)
 		if o.reporter != "" {
 			text += " --reporter " + plan.Reporter.String()
@@ -312,10 +297,10 @@ func (o *undoOptions) printHints(w io.Writer, plan *client.UndoPlan) {
 		cli.Printf(w, "%s of these listings were reported again by another import, at %s; if that import was correct, repeat it after the undo\n",
 			cli.FormatCount(plan.RepeatedReports), cli.TimeWithZone(plan.LastRepeatedAt))
 	}
-	if o.shouldEndAsErrors || o.isAbuse {
+	if o.isAbuse {
 		fmt.Fprintln(w, cli.Tr("counts each new listing as an error by its reporter"))
 	}
-	if o.shouldEndAsErrors || o.isAbuse && plan.IsEstimate { // an estimate knows only the cost of a plain undo
+	if o.isAbuse && plan.IsEstimate { // an estimate knows only the cost of a plain undo
 		return
 	}
 	if plan.PrecisionAfter < plan.Precision {

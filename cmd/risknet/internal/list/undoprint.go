@@ -7,11 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/spf13/cobra"
-
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
-	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/usecase"
@@ -121,9 +118,6 @@ func (o *undoOptions) printPlannedReversals(w io.Writer, plan *client.UndoPlan) 
 	if n := plan.NewListings.Total(); n > 0 {
 		cli.Printf(w, "{undo}removes %s%s\n", i18n.Count(n, "new listing"), codesText(plan.NewListings))
 	}
-	if o.shouldEndAsErrors {
-		return
-	}
 	if n := plan.RevisedListings.Total(); n > 0 {
 		cli.Printf(w, "restores the earlier contents of %s%s\n", i18n.Count(n, "listing"), codesText(plan.RevisedListings))
 	}
@@ -172,16 +166,6 @@ func (o *undoOptions) printResult(w io.Writer, result *usecase.UndoResult) {
 	}
 	printSkips(w, result.Skips)
 	printListingsToReportAgain(w, result.Refusals)
-}
-
-// noteUndoCommand is like shared.PrintUndoCommand, but writes to standard error. It is used after an
-// interrupted import.
-func noteUndoCommand(cmd *cobra.Command, result client.ImportResult) {
-	noteListedBefore(cmd, result)
-	if result.UndoCommand() != "" && !result.CoversInterruptedRuns {
-		cli.Note(cmd, "keep the following command, because the undo command of the next run will not cover this run")
-	}
-	shared.PrintUndoCommand(cmd.ErrOrStderr(), result)
 }
 
 // maxPrintedListings limits the listings to report again that are printed for a person.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/rules"
@@ -77,7 +78,7 @@ number of a published set. If you pass only A, the command compares the active s
 func readRulesFromFileOrVersion(cmd *cobra.Command, name string) ([]byte, error) {
 	version, err := strconv.ParseUint(name, 10, 32)
 	if name != "" && err != nil {
-		return networkRuleSource(cmd, name)
+		return shared.RuleSource(name)
 	}
 	c, err := cli.Dial(cmd)
 	if err != nil {

@@ -147,10 +147,6 @@ func printPolicyChanges(cmd *cobra.Command, active, next *risk.Policy) {
 	}
 }
 
-// firstProtocolWithPolicyRollback is the first protocol version in which the network retains its
-// previous policy.
-const firstProtocolWithPolicyRollback = 8
-
 type policyRollbackJSON struct {
 	Version           uint32 `json:"version"`
 	RolledBackVersion uint32 `json:"taken_back"`
@@ -178,11 +174,6 @@ and "size" is the number of ledger entries after the change.`,
 	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return cli.WithAuthor(cmd, func(c *client.Client, signer *client.Author) error {
-			err := cli.RequireProtocol(cmd, c, firstProtocolWithPolicyRollback,
-				"restore the earlier settings with risknet policy set")
-			if err != nil {
-				return err
-			}
 			active, previous, err := c.Policies(cmd.Context())
 			if err != nil {
 				return err

@@ -270,7 +270,7 @@ and change nothing.`,
 
 func readRulesToAdd(cmd *cobra.Command, path string) ([]byte, error) {
 	if path != "-" {
-		return networkRuleSource(cmd, path)
+		return shared.RuleSource(path)
 	}
 	return io.ReadAll(io.LimitReader(cmd.InOrStdin(), risk.MaxRuleSetBytes+1))
 }

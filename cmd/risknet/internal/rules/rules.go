@@ -16,7 +16,6 @@ import (
 	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/rules"
 	"github.com/risknet/risknet/rules/industry"
 	"github.com/risknet/risknet/settings"
@@ -47,25 +46,12 @@ func NewRulesCommand() *cobra.Command {
 // compileFile reads and compiles a rule set for the network, and returns the program and its text. It
 // prints compile errors with shared.NoteRuleProblems.
 func compileFile(cmd *cobra.Command, path string) (*rules.Program, []byte, error) {
-	source, err := networkRuleSource(cmd, path)
+	source, err := shared.RuleSource(path)
 	if err != nil {
 		return nil, nil, err
 	}
 	program, err := rules.CompileNew(source)
 	return program, source, shared.NoteRuleProblems(cmd, err, path)
-}
-
-// networkRuleSource is like shared.RuleSource, but returns the built-in set in a form that the network accepts.
-func networkRuleSource(cmd *cobra.Command, path string) ([]byte, error) {
-	if path != shared.StarterName {
-		return shared.RuleSource(path)
-	}
-	c, err := cli.Dial(cmd)
-	if err != nil {
-		return industry.Complete, nil // a command that needs a node fails later
-	}
-	defer c.Close()
-	return usecase.StarterRules(cmd.Context(), c), nil
 }
 
 type problemJSON struct {

@@ -10,6 +10,7 @@ import (
 	"github.com/jedib0t/go-pretty/v6/table"
 	"github.com/spf13/cobra"
 
+	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/sys/wallclock"
@@ -98,7 +99,7 @@ func newTestnetUpCommand() *cobra.Command {
 			} else {
 				cli.Note(cmd, "%s are ready; profiles are in %s/profiles", i18n.Count(len(p.Nodes), "node"), p.Dir)
 			}
-			if o.Protocol >= risk.ProtocolOfPersonTypes { // earlier protocols have no code for a stolen card
+			if o.Protocol >= client.OldestWritableProtocol { // the first commands include a report
 				noteFirstCommands(cmd, p)
 			}
 			return nil
