@@ -14,8 +14,7 @@ import (
 // A record with several identifiers is reported as a case: a group of listings that end together.
 // There is one listing per identifier. See package risk.
 
-var errTwoIdentifiers = problem.Errorf("the record has two identifiers; specify only one, or ask the hub to raise the network's protocol to 3 (risknet cluster protocol), " +
-	"which can report both as one case")
+var errTwoIdentifiers = problem.Errorf("the record has two identifiers; specify only one")
 
 var errNoIdentifier = problem.Errorf("all identifier columns of the record are empty; fill in at least one")
 

@@ -50,7 +50,7 @@ func TestSeveralIdentifiersAreRejectedWithoutCases(t *testing.T) {
 	network := newNetwork(t)
 	report := client.NewReport(0, time.Now())
 	got := importReport(t, network, report, "merchant,phone\nacq/1,13800138000\nacq/2,\n", client.RowOptions{Format: client.FormatCSV})
-	if got.Rejected != 1 || got.Accepted != 1 || !strings.Contains(got.rejects[0].Reason, "the record has two identifiers; specify only one, or ask the hub to raise the network's protocol to 3") {
+	if got.Rejected != 1 || got.Accepted != 1 || !strings.Contains(got.rejects[0].Reason, "the record has two identifiers; specify only one") {
 		t.Errorf("got %s: %v", got.counts(), got.rejects)
 	}
 }

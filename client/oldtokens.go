@@ -14,7 +14,7 @@ import (
 // it renews a suspended, disputed or capped listing, and refuses a cleared subject without new evidence.
 // Once no decision applies, the next import moves the listing.
 //
-// From protocol 11 on, a capped listing moves once the hub has repeated its ruling. The new report cites the old
+// A capped listing moves once the hub has repeated its ruling. The new report cites the old
 // listing, and the network copies the ruling from there, so the subject is never listed without its cap.
 
 // chooseTokens prepares a record that was built with its newest tokens. It either records the move, or

@@ -70,7 +70,7 @@ type UndoPlan struct {
 	suspended                     []risk.ListingID // reports that were suspended with this range
 	suspendedOtherwise            int
 	// changed is the part of the range from its first to its last change. It identifies the range's
-	// suspension, however the range was written. It is zero before protocol 9.
+	// suspension, however the range was written.
 	changed risk.LeafRange
 }
 

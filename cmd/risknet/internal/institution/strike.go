@@ -33,7 +33,7 @@ if an honest mistake has reduced the weight of the institution's correct listing
 of errors, run "risknet institution list -o json".
 
 Only the hub can strike errors. The command must be signed with the required number of hub keys
-(usually two). The network must use protocol version 9 or later.
+(usually two).
 
 JSON: {"reporter","struck","errors","size"}. "errors" is the number of errors that are left.`,
 		Example: "  risknet --profile hub.yaml institution strike --reporter acme-pay --errors 100 --comment 'decision 2027/3'",

@@ -67,8 +67,7 @@ someone else has changed the policy in the meantime, the command fails instead o
 change. It also fails if FILE changes no setting.
 
 Before it asks for confirmation, the command shows the changes, and how they would have affected the
-payments of the last 24 hours. To undo the change, use "risknet policy rollback", which requires
-network protocol 8 or later.`,
+payments of the last 24 hours. To undo the change, use "risknet policy rollback".`,
 		Example: "  risknet policy show > policy.yaml\n  risknet --profile hub.yaml policy set policy.yaml",
 		Args:    cobra.ExactArgs(1),
 	}
@@ -210,7 +209,7 @@ func validateRollback(active *risk.Policy, previous *risk.FormerPolicy, from uin
 	case active.Version == 0:
 		return problem.Errorf("policy: the built-in policy 0 is in force, so there is no earlier policy to roll back to")
 	case previous == nil:
-		return problem.Errorf("policy: the predecessor of policy %d is not available: either policy %d was set before protocol 8, or this node runs an older version of risknet; restore the earlier settings with risknet policy set",
+		return problem.Errorf("policy: the predecessor of policy %d is not available, because policy %d was set before protocol 8; restore the earlier settings with risknet policy set",
 			active.Version, active.Version)
 	case !hasFromFlag && bytes.Equal(active.Encode(), risk.InitialPolicy().Encode()):
 		return problem.Errorf("policy: policy 1 has the recommended settings for a new network; nothing was done. To restore the built-in policy 0, run: risknet policy rollback --from 1")
