@@ -22,7 +22,7 @@ func TestTrialPageLinksBackToDraft(t *testing.T) {
 	wantTexts(t, web.get(200, draft), "Your trial:", "would stop 60")
 	wantTexts(t, web.post(200, "rules/trials", "version", "2"), "Payments in the last 24 hours", `rules/change?do=activate&amp;version=2">Back to signing`)
 	node.institutions[0].Reporter = risk.ID{}.String() // as which the fake signs
-	wantTexts(t, web.get(200, "rules/change?do=activate&version=2"), "stopped an extra 1.2%", "raise the limit in the form")
+	wantTexts(t, web.get(200, "rules/change?do=activate&version=2&stage=everywhere"), "stopped an extra 1.2%", "raise the limit in the form")
 	web.post(404, "rules/trials", "version", "2", "draft", "../today")
 }
 
