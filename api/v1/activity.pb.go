@@ -246,7 +246,7 @@ type PaymentTally struct {
 	Currency string `protobuf:"bytes,4,opt,name=currency,proto3" json:"currency,omitempty"`
 	Payments uint32 `protobuf:"varint,5,opt,name=payments,proto3" json:"payments,omitempty"`
 	Amount   int64  `protobuf:"varint,6,opt,name=amount,proto3" json:"amount,omitempty"`
-	// How many of the payments presumably moved money. Nodes up to v0.8.0 do not set it.
+	// How many of the payments presumably moved money.
 	Paid          *uint32 `protobuf:"varint,7,opt,name=paid,proto3,oneof" json:"paid,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -30,7 +30,7 @@ const (
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
 // Activity reads the index of tokens, which only the journal keeps. It fails with FAILED_PRECONDITION if a node of
-// the institution has no such index, or an earlier release.
+// the institution has no such index.
 type ActivityClient interface {
 	// GetActivity adds up the newest payments of a subject at all nodes of the institution.
 	GetActivity(ctx context.Context, in *GetActivityRequest, opts ...grpc.CallOption) (*SubjectActivity, error)
@@ -71,7 +71,7 @@ func (c *activityClient) FindAnswers(ctx context.Context, in *FindAnswersRequest
 // for forward compatibility.
 //
 // Activity reads the index of tokens, which only the journal keeps. It fails with FAILED_PRECONDITION if a node of
-// the institution has no such index, or an earlier release.
+// the institution has no such index.
 type ActivityServer interface {
 	// GetActivity adds up the newest payments of a subject at all nodes of the institution.
 	GetActivity(context.Context, *GetActivityRequest) (*SubjectActivity, error)

@@ -108,7 +108,7 @@ type AnswerExit struct {
 	Papers string `json:"papers"`
 	Whom   string `json:"whom"`
 	Days   uint32 `json:"days"`
-	// These fields hold the same texts in Chinese. Nodes of older versions omit them.
+	// These fields hold the same texts in Chinese.
 	HowZH    string `json:"how_zh,omitempty"`
 	PapersZH string `json:"papers_zh,omitempty"`
 	WhomZH   string `json:"whom_zh,omitempty"`

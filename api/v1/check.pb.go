@@ -729,7 +729,7 @@ type CheckRequest struct {
 	Facts map[string]*structpb.Value `protobuf:"bytes,9,rep,name=facts,proto3" json:"facts,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// If true, the check is a look-up: it shows the decision that a payment would get, but is not a
 	// payment itself. It updates no counters and raises no alerts, regardless of phase and purpose.
-	// Its record can be retrieved only by decision_id. Nodes up to v0.4.0 reject this field.
+	// Its record can be retrieved only by decision_id.
 	LookUp        bool `protobuf:"varint,10,opt,name=look_up,json=lookUp,proto3" json:"look_up,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2044,7 +2044,7 @@ type Alert struct {
 	// Of lifted alone: why the listing speaks no more. suspended: the hub looks into the
 	// case, and it may speak again, so release no money yet. withdrawn and lifted_error: it
 	// has ended. outweighed: it stands, and a protection, the policy or an exception of your
-	// own weighs more. Alerts of older nodes do not say.
+	// own weighs more. It is empty in alerts that an earlier release stored.
 	// Of can_go_on: rule_off, rule_braked or rules_replaced, by what has become of the rules that had stopped the payment.
 	Cause string `protobuf:"bytes,17,opt,name=cause,proto3" json:"cause,omitempty"`
 	// The token under which the subject is listed, for Listings and ListDecisions.

@@ -56,7 +56,7 @@ type Decision struct {
 	// The check was a look-up. Only GetDecision finds it, and it takes no outcome.
 	LookUp bool `protobuf:"varint,15,opt,name=look_up,json=lookUp,proto3" json:"look_up,omitempty"`
 	// Whether the check was a row of a file of past payments. If the field is absent, assume that it was
-	// if payment.time_ms is more than a minute before at_ms. Nodes up to v0.5.0 never set it.
+	// if payment.time_ms is more than a minute before at_ms. Decisions stored up to v0.5.0 lack it.
 	Past *bool `protobuf:"varint,16,opt,name=past,proto3,oneof" json:"past,omitempty"`
 	// The listings behind the facts. A trial needs them to cap each rule as a check would. From protocol 11 on.
 	Evidence []*RuleEvidence `protobuf:"bytes,17,rep,name=evidence,proto3" json:"evidence,omitempty"`
@@ -894,19 +894,18 @@ type ListDecisionsRequest struct {
 	// pre, in or post.
 	Phase string `protobuf:"bytes,8,opt,name=phase,proto3" json:"phase,omitempty"`
 	// Payments with this end of their authorization, or this later finding; "none" finds payments that have neither.
-	// "withdrawn_fraud" finds those whose confirmed_fraud was taken back. A node up to v0.5.0 refuses that value,
-	// and as a sibling it adds all its confirmed_good payments.
+	// "withdrawn_fraud" finds those whose confirmed_fraud was taken back.
 	Outcome string `protobuf:"bytes,9,opt,name=outcome,proto3" json:"outcome,omitempty"`
 	// The cursor of the page before.
 	After string `protobuf:"bytes,10,opt,name=after,proto3" json:"after,omitempty"`
-	// At most so many decisions; zero means 100. A node gives at most 1,000, and nodes up to v0.4.0 at most 100.
+	// At most so many decisions; zero means 100. A node gives at most 1,000.
 	Limit uint32 `protobuf:"varint,11,opt,name=limit,proto3" json:"limit,omitempty"`
 	// Look only at the node that is asked. Nodes ask each other so.
 	ThisNode bool `protobuf:"varint,12,opt,name=this_node,json=thisNode,proto3" json:"this_node,omitempty"`
 	// For nodes; see GetDecisionRequest.
 	Institution string `protobuf:"bytes,13,opt,name=institution,proto3" json:"institution,omitempty"`
 	// Also the checks of refunds, unless outcome is set. They are left out otherwise, so that no program takes
-	// one for the payment whose transaction id it carries. A node of v0.4.0 refuses the field.
+	// one for the payment whose transaction id it carries.
 	WithRefunds   bool `protobuf:"varint,14,opt,name=with_refunds,json=withRefunds,proto3" json:"with_refunds,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1061,7 +1060,7 @@ type ListDecisionsResponse struct {
 	// under a token key for which the subject has no token. Take the highest value of all pages.
 	SearchedFromMs int64 `protobuf:"varint,8,opt,name=searched_from_ms,json=searchedFromMs,proto3" json:"searched_from_ms,omitempty"`
 	// If it is not zero, outcomes recorded before this time were deleted for lack of space. Findings are kept,
-	// unless a release up to v0.6.0 deleted them. Such a release does not set this field.
+	// unless a release up to v0.6.0 deleted them.
 	OutcomesFromMs int64 `protobuf:"varint,9,opt,name=outcomes_from_ms,json=outcomesFromMs,proto3" json:"outcomes_from_ms,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -1430,7 +1429,7 @@ type FindPaymentsRequest struct {
 	TransactionIds []string               `protobuf:"bytes,1,rep,name=transaction_ids,json=transactionIds,proto3" json:"transaction_ids,omitempty"`
 	// See GetDecisionRequest.
 	Institution string `protobuf:"bytes,2,opt,name=institution,proto3" json:"institution,omitempty"`
-	// Empty, or for each transaction id the time from which to search. Nodes up to v0.6.0 refuse the field.
+	// Empty, or for each transaction id the time from which to search.
 	FromMs        []int64 `protobuf:"varint,3,rep,packed,name=from_ms,json=fromMs,proto3" json:"from_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1534,8 +1533,7 @@ func (x *FindPaymentsResponse) GetFound() []*FoundPayments {
 
 type FoundPayments struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// With id, time, payment and subjects. After v0.4.0 also with the advice and the latest finding.
-	// After v0.5.0 with all outcomes, which answer.decision_id indicates.
+	// With id, time, payment, subjects, advice and all outcomes. answer.decision_id is always set.
 	Answers []*Decision `protobuf:"bytes,1,rep,name=answers,proto3" json:"answers,omitempty"`
 	// Why not all answers are here.
 	Error         string `protobuf:"bytes,2,opt,name=error,proto3" json:"error,omitempty"`

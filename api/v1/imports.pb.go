@@ -102,7 +102,7 @@ type FindPaidResponse struct {
 	Listed []uint32 `protobuf:"varint,2,rep,packed,name=listed,proto3" json:"listed,omitempty"`
 	// When the oldest payment was made that a node remembers, in Unix milliseconds; zero if there is none.
 	SinceMs int64 `protobuf:"varint,3,opt,name=since_ms,json=sinceMs,proto3" json:"since_ms,omitempty"`
-	// Names of nodes of the institution that did not answer, or that are of an older version.
+	// Names of nodes of the institution that did not answer.
 	Silent []string `protobuf:"bytes,4,rep,name=silent,proto3" json:"silent,omitempty"`
 	// Names of nodes of the institution that keep no journal.
 	WithoutJournal []string `protobuf:"bytes,5,rep,name=without_journal,json=withoutJournal,proto3" json:"without_journal,omitempty"`

@@ -1172,7 +1172,7 @@ type WatchSubjectsRequest struct {
 	// With anew: how many will come in all, if there are more than in this request. If that is more
 	// than a node watches, it refuses them before it forgets any.
 	Total uint64 `protobuf:"varint,4,opt,name=total,proto3" json:"total,omitempty"`
-	// They do not count as subjects. Nodes up to v0.8.0 ignore them.
+	// They do not count as subjects.
 	Related       []*RelatedToken `protobuf:"bytes,5,rep,name=related,proto3" json:"related,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

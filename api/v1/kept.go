@@ -12,8 +12,6 @@ func (x *ListDecisionsResponse) KeptSince(formatTime func(millis int64) string) 
 		return "stored allow decisions go back to " + formatTime(allowFromMs) + "; no other decisions have been removed"
 	case othersFromMs > 0:
 		return "stored decisions other than allow go back to " + formatTime(othersFromMs)
-	case x.KeptFromMs > 0: // only nodes of an earlier release responded
-		return "stored decisions go back to " + formatTime(x.KeptFromMs)
 	}
 	return ""
 }

@@ -108,7 +108,7 @@ type Receipt struct {
 	Repeated bool `protobuf:"varint,11,opt,name=repeated,proto3" json:"repeated,omitempty"`
 	// The leader's promise, as a signed note; empty if the command was seen before.
 	Promise []byte `protobuf:"bytes,12,opt,name=promise,proto3" json:"promise,omitempty"`
-	// The field and the text in Chinese. Nodes of earlier releases leave it out.
+	// The field and the text in Chinese.
 	TextZh        string `protobuf:"bytes,13,opt,name=text_zh,json=textZh,proto3" json:"text_zh,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1783,7 +1783,7 @@ type ExportListingsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Also listings that have ended.
 	Ended bool `protobuf:"varint,1,opt,name=ended,proto3" json:"ended,omitempty"`
-	// Only those of this reporting id. Nodes of older releases give all.
+	// Only those of this reporting id.
 	Reporter      string `protobuf:"bytes,2,opt,name=reporter,proto3" json:"reporter,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1885,7 +1885,7 @@ type CompareReportsResponse struct {
 	TimeMs int64  `protobuf:"varint,2,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`
 	// In the order of the items.
 	Matches []*ReportMatch `protobuf:"bytes,3,rep,name=matches,proto3" json:"matches,omitempty"`
-	// All other reports, in the order of the items. Nodes up to v0.8.0 give none.
+	// All other reports, in the order of the items.
 	Differences   []*ReportDifference `protobuf:"bytes,4,rep,name=differences,proto3" json:"differences,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2156,7 +2156,7 @@ type FindListingsRequest struct {
 	After string `protobuf:"bytes,9,opt,name=after,proto3" json:"after,omitempty"`
 	// At most so many listings; zero, and what is more than a node gives, mean 1,000.
 	Limit uint32 `protobuf:"varint,10,opt,name=limit,proto3" json:"limit,omitempty"`
-	// Under the token key of this epoch; zero is any. Older nodes do not look at it.
+	// Under the token key of this epoch; zero is any.
 	Epoch uint32 `protobuf:"varint,11,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	// Only listings that witnesses may affect: weak reports, and tier 2 reports of own cases with fraud dates.
 	Contestable   bool `protobuf:"varint,12,opt,name=contestable,proto3" json:"contestable,omitempty"`
@@ -4944,8 +4944,7 @@ type NodeStatusResponse struct {
 	// Only for the node's own institution.
 	OwnControls *OwnControls `protobuf:"bytes,72,opt,name=own_controls,json=ownControls,proto3" json:"own_controls,omitempty"`
 	// Only for the node's own institution, and only if the node counts payments.
-	Counters *CounterMemory `protobuf:"bytes,73,opt,name=counters,proto3" json:"counters,omitempty"`
-	// Not sent by v0.6.0 and earlier.
+	Counters      *CounterMemory `protobuf:"bytes,73,opt,name=counters,proto3" json:"counters,omitempty"`
 	Payments      *PaymentStatus `protobuf:"bytes,74,opt,name=payments,proto3" json:"payments,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -5518,8 +5517,7 @@ type StatusRow struct {
 	// Only for the node's own institution.
 	OwnControls *OwnControls `protobuf:"bytes,72,opt,name=own_controls,json=ownControls,proto3" json:"own_controls,omitempty"`
 	// Only for the node's own institution, and only if the node counts payments.
-	Counters *CounterMemory `protobuf:"bytes,73,opt,name=counters,proto3" json:"counters,omitempty"`
-	// Not sent by v0.6.0 and earlier.
+	Counters      *CounterMemory `protobuf:"bytes,73,opt,name=counters,proto3" json:"counters,omitempty"`
 	Payments      *PaymentStatus `protobuf:"bytes,74,opt,name=payments,proto3" json:"payments,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -1,7 +1,7 @@
 package apiv1
 
-// PersonHeader names the person for whom a call changes exceptions. It is not a field, because old nodes
-// refuse unknown fields, and because a program that extends an exception sends all its fields back.
+// PersonHeader names the person for whom a call changes exceptions. It is not a field, because a program
+// that extends an exception sends all its fields back.
 const PersonHeader = "risknet-person-bin"
 
 // Author returns the certificate's name, and then the person in brackets.

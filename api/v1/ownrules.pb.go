@@ -77,8 +77,8 @@ type OwnRulesStatus struct {
 	Brake *BrakeStatus `protobuf:"bytes,3,opt,name=brake,proto3" json:"brake,omitempty"`
 	// After a change: the names of the institution's nodes that have not confirmed it.
 	LaggingNodes []string `protobuf:"bytes,4,rep,name=lagging_nodes,json=laggingNodes,proto3" json:"lagging_nodes,omitempty"`
-	// For the institution's other nodes: this node is newer than v0.4.0. So it obeys may_stop, compiles all that
-	// protocol 10 adds to rules, and has named lists.
+	// Always true in a response to another node of the institution. Without it, a v0.9.0 sibling refuses
+	// named lists and some own rules.
 	SupportsBrakeSettings bool `protobuf:"varint,5,opt,name=supports_brake_settings,json=supportsBrakeSettings,proto3" json:"supports_brake_settings,omitempty"`
 	unknownFields         protoimpl.UnknownFields
 	sizeCache             protoimpl.SizeCache

@@ -44,29 +44,6 @@ func AreOnePayment(decisions []*Decision) bool {
 	return true
 }
 
-// FilterSamePayment returns the decisions that concern the same payment as x. All decisions must have the
-// same transaction id. If several payments share that id, decisions that cannot be attributed to
-// one of them are omitted.
-//
-// It does not separate the attempts of one customer. Use client.OutcomesForPayment to address one.
-func (x *Decision) FilterSamePayment(decisions []*Decision) (same []*Decision) {
-	if AreOnePayment(decisions) {
-		return decisions
-	}
-	var others []*Decision
-	for _, d := range decisions {
-		if x.IsDifferentPayment(d) {
-			others = append(others, d)
-		}
-	}
-	for _, d := range decisions {
-		if d.Id == x.Id || !x.IsDifferentPayment(d) && slices.ContainsFunc(others, d.IsDifferentPayment) {
-			same = append(same, d)
-		}
-	}
-	return same
-}
-
 // MatchSubject looks for subject in the payment. isPresent reports whether the payment contains the
 // subject. hasOtherParty reports whether someone else takes its place, for example a payee with
 // another merchant number. Only subjects of the same kind and role are compared, and both results

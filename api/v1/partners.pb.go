@@ -2224,11 +2224,10 @@ type PartnerMessage struct {
 	By          string `protobuf:"bytes,16,opt,name=by,proto3" json:"by,omitempty"`
 	PaidBy      string `protobuf:"bytes,17,opt,name=paid_by,json=paidBy,proto3" json:"paid_by,omitempty"`
 	OrderAmount int64  `protobuf:"varint,18,opt,name=order_amount,json=orderAmount,proto3" json:"order_amount,omitempty"`
-	// Of ask: the merchant, and 32 random hex digits that the requests of a group share. Older nodes keep both
-	// fields in the signed bytes, and ignore them.
+	// Of ask: the merchant, and 32 random hex digits that the requests of a group share.
 	MerchantTokens []*AskedToken `protobuf:"bytes,19,rep,name=merchant_tokens,json=merchantTokens,proto3" json:"merchant_tokens,omitempty"`
 	Group          string        `protobuf:"bytes,20,opt,name=group,proto3" json:"group,omitempty"`
-	// Of returned: the hold had ended before. Older nodes keep the message, and still show that end.
+	// Of returned: the hold had ended before.
 	Late          bool `protobuf:"varint,21,opt,name=late,proto3" json:"late,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -2,7 +2,7 @@ package apiv1
 
 // ShortAnswersHeader is the gRPC metadata key that a CheckStream caller sets to request
 // short answers. Its value does not matter. A short answer omits root and rules_hash if they are
-// unchanged since the last full answer on the stream. Older nodes ignore the header.
+// unchanged since the last full answer on the stream.
 const ShortAnswersHeader = "risknet-short-answers"
 
 // AnswerRestorer fills in the fields that short answers omit; see [ShortAnswersHeader]. Each stream

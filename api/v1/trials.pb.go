@@ -238,7 +238,6 @@ type Count struct {
 	Payees []uint32 `protobuf:"varint,3,rep,packed,name=payees,proto3" json:"payees,omitempty"`
 	Sum    uint64   `protobuf:"fixed64,4,opt,name=sum,proto3" json:"sum,omitempty"`
 	// The trial lacked decisions or counters, so payments is a lower bound, and zero means unknown.
-	// Nodes up to v0.6.0 do not set this field; see TrialResult.blind.
 	Incomplete    bool `protobuf:"varint,5,opt,name=incomplete,proto3" json:"incomplete,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -506,7 +505,7 @@ type Reach struct {
 	// There was no time to read how all payments ended: some have no outcome here that has one.
 	OutcomesCut bool `protobuf:"varint,9,opt,name=outcomes_cut,json=outcomesCut,proto3" json:"outcomes_cut,omitempty"`
 	// Only in the trial of a rule set: how many of the institutions that have answered know too few
-	// payers for the brake to work. Nodes of earlier releases do not say.
+	// payers for the brake to work.
 	WithoutBrake uint32 `protobuf:"varint,10,opt,name=without_brake,json=withoutBrake,proto3" json:"without_brake,omitempty"`
 	// Some outcomes of the period were deleted for lack of space.
 	OutcomesDeleted bool `protobuf:"varint,11,opt,name=outcomes_deleted,json=outcomesDeleted,proto3" json:"outcomes_deleted,omitempty"`
@@ -654,7 +653,7 @@ type Missing struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	Why   string                 `protobuf:"bytes,2,opt,name=why,proto3" json:"why,omitempty"`
-	// The same in Chinese. Nodes of earlier releases leave it out.
+	// The same in Chinese.
 	WhyZh         string `protobuf:"bytes,3,opt,name=why_zh,json=whyZh,proto3" json:"why_zh,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
