@@ -2,8 +2,6 @@ package node
 
 import (
 	"context"
-	"fmt"
-	"log/slog"
 	"slices"
 	"time"
 
@@ -15,14 +13,11 @@ import (
 	"github.com/risknet/risknet/internal/payment/outcome"
 	"github.com/risknet/risknet/internal/payment/stored"
 	"github.com/risknet/risknet/node/brake"
-	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/node/decisions"
-	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/links"
 	"github.com/risknet/risknet/node/lookback"
 	"github.com/risknet/risknet/node/serving"
 	"github.com/risknet/risknet/node/trials"
-	"github.com/risknet/risknet/node/usual"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
 )
@@ -47,7 +42,6 @@ func (n *Node) newChecks() *serving.Service {
 		MaySendRaw: func(caller identity.Identity) error { return n.access.mayUse(caller, doorRaw) }, // unhashed identifiers
 		Record:     newAnswerRecorder(n.features.lookback, n.rules.brake, n.features.links),
 		Prefetch:   n.rules.brake.PrefetchPayer,
-		Unrecorded: n.features.lookback.CountDropped, // counts the answers that Record dropped
 		Payments:   n.features.paymentCounts,
 
 		Decisions: n.features.answers.Recorder, ResponseCodes: serving.NewResponseCodes(&n.cfg.ResponseCodes),
@@ -56,15 +50,15 @@ func (n *Node) newChecks() *serving.Service {
 
 // newAnswerRecorder returns a callback that passes each answer to the components that record
 // payments. The callback reports whether the journal of past answers dropped the record.
-func newAnswerRecorder(journal *lookback.Keeper, ruleBrake *brake.Keeper, merchants *links.Keeper) func(*identity.Identity, *check.Query, *risk.Verdict) (dropped bool) {
-	return func(caller *identity.Identity, q *check.Query, v *risk.Verdict) (dropped bool) {
+func newAnswerRecorder(journal *lookback.Keeper, ruleBrake *brake.Keeper, merchants *links.Keeper) func(*identity.Identity, *check.Query, *risk.Verdict) {
+	return func(caller *identity.Identity, q *check.Query, v *risk.Verdict) {
 		if v.Advice == risk.Allow {
 			ruleBrake.RecordPayer(q)
 		}
 		if q.Payment.Purpose == risk.PurposeOnboarding {
 			merchants.RecordOnboarding(caller, q)
 		}
-		return journal.Record(caller, q, v)
+		journal.Record(caller, q, v)
 	}
 }
 
@@ -202,14 +196,4 @@ func parseFinding(finding string) blame.Outcome {
 		return blame.OutcomeFraud
 	}
 	return blame.OutcomeUnknown
-}
-
-// AddDemoPayments seeds a stopped test node with synthetic hourly payment counts, so that the node
-// has a baseline of normal traffic. Package usual stores that baseline.
-func AddDemoPayments(cfg config.Config, institution string, past []*apiv1.PaymentHour) error {
-	id, err := risk.ParseID(cfg.ID)
-	if err != nil {
-		return fmt.Errorf("id: %w", err)
-	}
-	return usual.AddDemoPayments(&env.Env{Config: &cfg, ID: id, Log: slog.New(slog.DiscardHandler), Now: time.Now}, institution, past)
 }

@@ -6,7 +6,7 @@ import "testing"
 // different process proves that the node is running twice. Each observation says that a process was
 // alive within an interval of logical time.
 func TestOnlyAProcessThatReturnsIsADuplicate(t *testing.T) {
-	a, b, c, oldRelease := process{1, 1}, process{2, 2}, process{3, 3}, process{}
+	a, b, c, unknown := process{1, 1}, process{2, 2}, process{3, 3}, process{}
 	type observation struct {
 		process
 		began, ended uint64
@@ -18,12 +18,12 @@ func TestOnlyAProcessThatReturnsIsADuplicate(t *testing.T) {
 		"one process":                 {[]observation{{a, 1, 2}, {a, 3, 4}}, false},
 		"two restarts":                {[]observation{{a, 1, 2}, {b, 3, 4}, {c, 5, 6}, {c, 7, 8}}, false},
 		"the first process reappears": {[]observation{{a, 1, 2}, {b, 3, 4}, {a, 5, 6}}, true},
-		"the first process reappears after two others":    {[]observation{{a, 1, 2}, {b, 3, 4}, {c, 5, 6}, {a, 7, 8}}, true},
-		"two processes whose order is unknown":            {[]observation{{a, 1, 2}, {b, 3, 6}, {a, 5, 7}}, false},
-		"an older release, and then a newer one":          {[]observation{{a, 1, 2}, {oldRelease, 3, 4}, {b, 5, 6}}, false},
-		"a process reappears after an older release":      {[]observation{{a, 1, 2}, {oldRelease, 3, 4}, {a, 5, 6}}, true},
-		"an older release, a newer one, and an older one": {[]observation{{oldRelease, 1, 2}, {a, 3, 4}, {oldRelease, 5, 6}}, false},
-		"the first process may have been seen before b":   {[]observation{{a, 9, 10}, {b, 11, 12}, {a, 10, 13}}, false},
+		"the first process reappears after two others":  {[]observation{{a, 1, 2}, {b, 3, 4}, {c, 5, 6}, {a, 7, 8}}, true},
+		"two processes whose order is unknown":          {[]observation{{a, 1, 2}, {b, 3, 6}, {a, 5, 7}}, false},
+		"an unknown process between two others":         {[]observation{{a, 1, 2}, {unknown, 3, 4}, {b, 5, 6}}, false},
+		"a process reappears after an unknown one":      {[]observation{{a, 1, 2}, {unknown, 3, 4}, {a, 5, 6}}, true},
+		"an unknown process appears twice":              {[]observation{{unknown, 1, 2}, {a, 3, 4}, {unknown, 5, 6}}, false},
+		"the first process may have been seen before b": {[]observation{{a, 9, 10}, {b, 11, 12}, {a, 10, 13}}, false},
 	} {
 		history, hasReappeared := &processHistory{earlier: map[process]bool{}}, false
 		for _, observed := range test.seen {

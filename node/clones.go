@@ -115,8 +115,7 @@ func (r *replication) checkAddress(key claimedAddress, check *addressCheck) {
 }
 
 // verifyClaimedAddress asks the node at the recorded address for its raft address, and returns an
-// error unless it matches the claimed address. Older releases do not report their address, so their
-// claims are accepted.
+// error unless it matches the claimed address.
 func (r *replication) verifyClaimedAddress(key claimedAddress) error {
 	id, _, err := parseServerID(key.server)
 	if err != nil {
@@ -141,7 +140,7 @@ func (r *replication) verifyClaimedAddress(key claimedAddress) error {
 	switch {
 	case err != nil:
 		return alarmkind.Moved.Errorf("%s connects from the address %s, but does not answer at its recorded address, %s. The other nodes ignore it. If the node has moved, ask the hub to change its record (risknet node move --node %s)", record.Name, key.address, record.Raft, record.Name)
-	case resp.Raft == "" || resp.Raft == key.address:
+	case resp.Raft == key.address:
 		return nil
 	}
 	return alarmkind.RunsTwice.Errorf("%s runs twice: at %s (its recorded address) and at %s. One is a copy of the other. Stop the process at %s and delete its data and anchor directories. The other nodes ignore that process", record.Name, resp.Raft, key.address, key.address)
@@ -219,7 +218,7 @@ func (history *processHistory) recordAlive(p process, began, ended uint64) (hasR
 	if began <= history.lastAlive {
 		return false // the order of the two processes is unknown
 	}
-	if history.newest != (process{}) { // zero means an older release with no process id
+	if history.newest != (process{}) { // zero means that no process is known
 		if len(history.earlier) >= maxEarlierProcesses {
 			clear(history.earlier)
 		}
@@ -370,7 +369,7 @@ func (r *replication) duplicateError(peer consensus.Peer, server string) error {
 	defer c.mu.Unlock()
 	history := c.histories[node]
 	if history == nil {
-		return nil // older releases send no process id
+		return nil // no process of this node was seen
 	}
 	if p, ok := peer.(raftPeer); !ok || !p.isDuplicate {
 		r.retryRecordedProcess(history, node)
@@ -491,8 +490,7 @@ func newProcess(now time.Time) process { return process{now.UnixMilli(), rand.Ui
 // String returns the wire format: the start time, a hyphen, and the number in hexadecimal.
 func (p process) String() string { return fmt.Sprintf("%d-%016x", p.started, p.number) }
 
-// parseProcess parses the output of String. It returns zero for any other input, including the
-// empty string that older releases send.
+// parseProcess parses the output of String. It returns zero for any other input.
 func parseProcess(text string) process {
 	started, number, _ := strings.Cut(text, "-")
 	millis, err := strconv.ParseInt(started, 10, 64)
@@ -509,14 +507,14 @@ func parseProcess(text string) process {
 // startTime returns the start time in human-readable form.
 func (p process) startTime() string {
 	if p == (process{}) {
-		return "an unknown time" // older releases do not send it
+		return "an unknown time"
 	}
 	return time.UnixMilli(p.started).UTC().Format("2006-01-02 15:04:05 UTC")
 }
 
 // processProtocol is the prefix of an ALPN protocol name that identifies a process. A node that
 // opens a raft connection offers this name in the TLS handshake, to tell the peer which process is
-// calling. Older releases ignore the name.
+// calling.
 const processProtocol = "risknet-process/"
 
 func (p process) protocol() string { return processProtocol + p.String() }

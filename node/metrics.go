@@ -34,7 +34,7 @@ func (n *Node) newMetrics() *metrics {
 	}, []string{"result"})
 	m.registry.MustRegister(m.submits, collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}),
 		serving.RuleAnswers{Metrics: m.checks, View: func() *check.View { return n.checker.Load() }},
-		alarms.NewMetricOfKinds(n.log, n.allAlarms), callers.Metric{Keeper: n.features.callers})
+		alarms.NewMetric(n.log, n.allAlarms), callers.Metric{Keeper: n.features.callers})
 	m.registry.MustRegister(n.env.withDefaults().refusals)
 	m.registerProgram(&n.base, n.Ready)
 	m.registerView(n.checker, n.institution)

@@ -135,7 +135,7 @@ func TestEveryAlarmKindHasAlert(t *testing.T) {
 	}
 	var kinds []string
 	registry := prometheus.NewPedanticRegistry()
-	registry.MustRegister(alarms.NewMetric(nil, func() []string { return nil }))
+	registry.MustRegister(alarms.NewMetric(nil, func() []error { return nil }))
 	families, err := registry.Gather()
 	if err != nil {
 		t.Fatal(err)

@@ -43,7 +43,7 @@ func (r *replication) peerOf(ctx context.Context, conn net.Conn) (consensus.Peer
 				return nil, err
 			}
 			callerProcess := peerProcess(state)
-			if callerProcess == (process{}) || callerProcess == r.process { // an older release, or an outgoing connection
+			if callerProcess == (process{}) || callerProcess == r.process { // no process id, or an outgoing connection
 				return raftPeer{replication: r, identity: nodeIdentity}, nil
 			}
 			return raftPeer{r, nodeIdentity, r.isDuplicateCaller(ctx, nodeIdentity, callerProcess, startMoment, secure)}, nil

@@ -479,7 +479,7 @@ func downloadState(ctx context.Context, record *risk.NodeRecord, creds *identity
 		case errors.Is(err, io.EOF):
 			return nil
 		case status.Code(err) == codes.PermissionDenied:
-			return problem.Errorf("that node runs an older release that does not send its state to other nodes; %s", manualRecoveryAdvice)
+			return problem.Errorf("that node refuses to send its state to this node; %s", manualRecoveryAdvice)
 		case err != nil:
 			return problem.Errorf("the transfer was interrupted (%s); try again", status.Convert(err).Message())
 		}

@@ -102,7 +102,6 @@ func (reader *yamlReader) declaration(name string, n *yaml.Node) *Declaration {
 	fields := reader.fields(n, label, "type", "default", "required", "meaning")
 	if required := fields["required"]; required != nil {
 		d.IsRequired = reader.flag(required, label+".required")
-		reader.hasRequiredKey = true
 	}
 	factType := reader.requiredField(fields, n, "type", "use a range such as 0..1000, a list of enum values, or bool")
 	if fields["required"] == nil || fields["required"].Value == "false" {

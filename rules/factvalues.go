@@ -26,7 +26,7 @@ func (d *Declaration) parse(text string) (value int64, ok bool) {
 }
 
 // findDeclared reads a value that is written in a declaration. It accepts fewer spellings than parse,
-// because a sibling of v0.4.0 must compile the same declarations.
+// because siblings of every release must compile the same declarations.
 func (d *Declaration) findDeclared(text string) (value int64, ok bool) {
 	text = strings.TrimSuffix(text, ".0")
 	if !d.isNumber() {

@@ -14,7 +14,7 @@ rules: []
 
 // MergeOwn is like [Merge], for an institution's own set. An added rule runs in the phases pre and in
 // unless it names others, and needs its reasons in only one language. The result spells out these
-// defaults, so that older nodes can read it. Its ids lack [OwnPrefix].
+// defaults. Its ids lack [OwnPrefix].
 //
 // The set is empty if the institution has none. An addition that is a whole set then keeps its
 // settings and facts.

@@ -39,7 +39,6 @@ func CompileOwn(source []byte) (*Program, error) {
 func compileOwnWithoutPrefix(source []byte) (*Program, error) {
 	set := parse(source, true)
 	set.reader.isNewSource = true
-	set.keyAfterV040 = set.reader.keyAfterV040()
 	return compileSet(set, source)
 }
 
@@ -71,28 +70,6 @@ func (reader *yamlReader) refuseBrakeKeys() {
 	for _, n := range reader.brakeValues {
 		reader.errorAt(n, "brake: only an institution's own rule can be exempt from the brake; add --here, or remove this key")
 	}
-}
-
-// protocolOfV040 is the highest protocol that v0.4.0 supports.
-const protocolOfV040 = 9
-
-// FeatureAfterV040 names something in an own set that v0.4.0 cannot compile, or returns "".
-func (p *Program) FeatureAfterV040() string {
-	if protocol, feature := p.NeededProtocol(); protocol > protocolOfV040 {
-		return feature
-	}
-	return p.set.keyAfterV040
-}
-
-// keyAfterV040 returns a key that was read, and that v0.4.0 refuses whatever its value.
-func (reader *yamlReader) keyAfterV040() string {
-	switch {
-	case reader.hasRequiredKey:
-		return "required"
-	case len(reader.brakeValues) > 0:
-		return "brake"
-	}
-	return ""
 }
 
 // OwnSetID returns the name of the own set with this hash.

@@ -271,27 +271,3 @@ func TestLintNamesTheDivisorThatCanBeZero(t *testing.T) {
 		}
 	}
 }
-
-func TestSetNamesWhatV040CannotCompile(t *testing.T) {
-	withFact := func(key string) string {
-		return ownHead + "  x: {type: bool, default: false, " + key + ", meaning: {en: x, zh: x}}\nrules: []"
-	}
-	for source, want := range map[string]string{
-		ownSource("facts.first", "advice: limit, limit: 5"):  "",
-		ownSource("facts.first", "advice: deny, brake: off"): "brake",
-		ownSource("facts.first", "advice: deny, brake: on"):  "brake",
-		withFact("required: true"):                           "required",
-		withFact("required: false"):                          "required",
-	} {
-		if got := mustCompileOwn(t, source).FeatureAfterV040(); got != want {
-			t.Errorf("got %q, want %q for\n%s", got, want, source)
-		}
-	}
-	for _, name := range []string{"payer.count_1h", "payer.amount_1h"} {
-		p := mustCompileOwn(t, ownSource("payer.count_1h > 1", "advice: limit, limit: 5 - payer.amount_1h"))
-		p.table.byName[name].protocol = protocolOfV040 + 1
-		if got := p.FeatureAfterV040(); got != name {
-			t.Errorf("got %q, want %q", got, name)
-		}
-	}
-}

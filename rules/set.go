@@ -61,8 +61,6 @@ type Set struct {
 
 	reader *yamlReader
 	facts  *yaml.Node
-
-	keyAfterV040 string // see [Program.FeatureAfterV040]
 }
 
 // defaultOffset is the time zone of Beijing.

@@ -28,8 +28,7 @@ type yamlReader struct {
 	isNewSource bool    // apply the stricter validation of [CompileNew]
 	knownRules  []*Rule // existing rules, exempt from the stricter validation
 
-	brakeValues    []*yaml.Node // values of the key "brake", which only an own set may have
-	hasRequiredKey bool         // a declaration has the key "required"
+	brakeValues []*yaml.Node // values of the key "brake", which only an own set may have
 }
 
 // newYAMLReader parses the source, and returns a reader and the document's root node. If parsing

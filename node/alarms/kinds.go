@@ -15,7 +15,7 @@ import (
 
 type kind struct {
 	name alarmkind.Kind
-	// phrases are parts of the alarm's text. Operators and programs of earlier releases search for them;
+	// phrases are parts of the alarm's text. Operators and front ends search for them;
 	// see docs/reference/alarms.md.
 	phrases []string
 	// isCondition is set for a lasting condition, such as a full disk. Other alarms are events,
@@ -30,7 +30,7 @@ const (
 
 // kinds lists all kinds of alarm.
 //
-// Monitoring and older nodes depend on the names and phrases, so they cannot be reworded. Each
+// Monitoring and front ends depend on the names and phrases, so they cannot be reworded. Each
 // phrase is only a fragment of a longer message.
 var kinds = []kind{
 	// A node is down. The message repeats that node's last alarm.

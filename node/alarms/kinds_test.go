@@ -80,7 +80,7 @@ func TestKindDoesNotShowInTheLog(t *testing.T) {
 	}
 }
 
-// Programs of earlier releases recognize an alarm by its phrase, and the metric by its kind.
+// Front ends recognize an alarm by its phrase, and the metric by its kind.
 func TestEachKindIsRaisedWithItsPhrases(t *testing.T) {
 	var source strings.Builder
 	for _, dir := range []string{"..", "../*", "../internal/*", "../../store", "../../consensus", "../../internal/access/identity", "../../check"} {

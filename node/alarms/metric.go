@@ -18,10 +18,10 @@ var alarmDescription = prometheus.NewDesc("risknet_alarm",
 	"1 while an alarm (see docs/reference/alarms.md) is active. An alarm about a single event stays active for an hour. The label is the kind of alarm. The value \"other\" covers all remaining alarms; see the node's log for them.",
 	[]string{"alarm"}, nil)
 
-// NewMetricOfKinds returns a Metric. Alarms about events are taken from log, which must come from
+// NewMetric returns a Metric. Alarms about events are taken from log, which must come from
 // [RecordAlarms]. conditions must return the currently raised alarms about lasting conditions, such as a
-// full disk. It is for this module's use, because only this module can give an error a kind.
-func NewMetricOfKinds(log *slog.Logger, conditions func() []error) *Metric {
+// full disk.
+func NewMetric(log *slog.Logger, conditions func() []error) *Metric {
 	return &Metric{history: historyOf(log), conditions: conditions}
 }
 

@@ -46,15 +46,8 @@ func TestMetricShowsCurrentAndRecentAlarms(t *testing.T) {
 		if c.logged != nil {
 			log.Error("alarm", "error", c.logged)
 		}
-		if got := raisedKinds(t, NewMetricOfKinds(log, func() []error { return []error{c.condition} })); !slices.Equal(got, c.want) {
+		if got := raisedKinds(t, NewMetric(log, func() []error { return []error{c.condition} })); !slices.Equal(got, c.want) {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
-	}
-}
-
-func TestConditionsThatAreOnlyTextsAreFoundByTheirPhrases(t *testing.T) {
-	texts := []string{"n2 does not answer, and said last: the disk of this node is nearly full", "the hub has turned rule r1 off"}
-	if got := raisedKinds(t, NewMetric(nil, func() []string { return texts })); !slices.Equal(got, []string{"last_words"}) {
-		t.Errorf("got %q, want last_words", got)
 	}
 }

@@ -78,3 +78,10 @@ func writeCures(page *strings.Builder, rows []cure) {
 		fmt.Fprintf(page, "| %s | %s | %s |\n", row.Says, row.Means, row.Cure)
 	}
 }
+
+// classify returns the index of the first kind that has a phrase in text, or -1.
+func classify(text string) int {
+	return slices.IndexFunc(kinds, func(k kind) bool {
+		return slices.ContainsFunc(k.phrases, func(phrase string) bool { return strings.Contains(text, phrase) })
+	})
+}

@@ -4,9 +4,6 @@ import (
 	"context"
 	"slices"
 
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
-
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/sys/loop"
 	"github.com/risknet/risknet/node/decisions"
@@ -89,7 +86,7 @@ func (s *peerSearch) fetch(ctx context.Context, sought []soughtPayment, perCall 
 	for batch := range loop.TimedChunks(sought, perCall, SiblingTimeout, searchesAllFiles) {
 		request := s.requestFor(batch)
 		responses, unreachable, err := callNodes(ctx, s.service, s.siblings, func(ctx context.Context, c apiv1.DecisionsClient) (*apiv1.FindPaymentsResponse, error) {
-			return findAtSibling(ctx, c, request)
+			return c.FindPayments(ctx, request)
 		})
 		s.unreachable = append(s.unreachable, unreachable...)
 		s.found.IsIncomplete = len(s.unreachable) > 0
@@ -127,19 +124,4 @@ func (s *peerSearch) requestFor(batch []soughtPayment) *apiv1.FindPaymentsReques
 		request.FromMs = nil
 	}
 	return request
-}
-
-// findAtSibling asks again if an older node refuses the request.
-func findAtSibling(ctx context.Context, c apiv1.DecisionsClient, request *apiv1.FindPaymentsRequest) (*apiv1.FindPaymentsResponse, error) {
-	reply, err := c.FindPayments(ctx, request)
-	if status.Code(err) == codes.InvalidArgument && request.FromMs != nil {
-		reply, err = c.FindPayments(ctx, &apiv1.FindPaymentsRequest{TransactionIds: request.TransactionIds, Institution: request.Institution})
-	}
-	if status.Code(err) == codes.Unimplemented {
-		return findPaymentsOneByOne(ctx, c, request)
-	}
-	if err != nil {
-		return nil, err
-	}
-	return reply, completeSummaries(ctx, c, reply, request.Institution)
 }

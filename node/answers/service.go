@@ -17,7 +17,6 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/access/identity"
-	"github.com/risknet/risknet/internal/payment/stored"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/problem/rpcerror"
 	"github.com/risknet/risknet/node/decisions"
@@ -88,7 +87,6 @@ func (s *Service) GetDecision(ctx context.Context, req *apiv1.GetDecisionRequest
 	})
 	switch {
 	case len(responses) > 0:
-		wire.AddChinese(responses[0].Answer) // older nodes do not send the Chinese texts
 		return responses[0], nil
 	case len(unreachable) > 0:
 		return nil, rpcerror.Errorf(problem.NotNow, "this decision may be stored on %s, which cannot be reached now; try again later", strings.Join(unreachable, ", "))
@@ -138,7 +136,7 @@ func (s *Service) ListDecisions(ctx context.Context, req *apiv1.ListDecisionsReq
 		}
 		req.ThisNode, req.Institution = true, caller.Institution
 		siblingPages, unreachable, err := callNodes(ctx, s, siblings, func(ctx context.Context, c apiv1.DecisionsClient) (*apiv1.ListDecisionsResponse, error) {
-			return listAtSibling(ctx, c, req)
+			return c.ListDecisions(ctx, req)
 		})
 		if err != nil {
 			return nil, err
@@ -155,17 +153,6 @@ func (s *Service) ListDecisions(ctx context.Context, req *apiv1.ListDecisionsReq
 		wire.AddChinese(d.Answer)
 	}
 	return merged, nil
-}
-
-// listAtSibling asks again if an older node refuses the request.
-func listAtSibling(ctx context.Context, c apiv1.DecisionsClient, req *apiv1.ListDecisionsRequest) (*apiv1.ListDecisionsResponse, error) {
-	page, err := c.ListDecisions(ctx, req)
-	if status.Code(err) == codes.InvalidArgument {
-		if older := stored.ForOlderNode(req); older != nil {
-			return c.ListDecisions(ctx, older)
-		}
-	}
-	return page, err
 }
 
 // validateAndTokenize rejects unknown fields and replaces the request's identifier with its keyed
@@ -206,8 +193,7 @@ func (s *Service) replaceWithTokens(ctx context.Context, subject *apiv1.Subject)
 const SiblingTimeout = 2 * time.Second
 
 // callNodes calls other nodes concurrently. It returns their responses and the names of the
-// unreachable nodes. It skips nodes that do not implement the method, store no decisions, or lack
-// the requested decision.
+// unreachable nodes. It skips nodes that store no decisions, or lack the requested decision.
 func callNodes[Out any](ctx context.Context, s *Service, siblings []*risk.NodeRecord, call func(context.Context, apiv1.DecisionsClient) (Out, error)) (responses []Out, unreachable []string, err error) {
 	timeout := SiblingTimeout
 	if deadline, ok := ctx.Deadline(); ok { // leave time to return partial results
@@ -220,7 +206,7 @@ func callNodes[Out any](ctx context.Context, s *Service, siblings []*risk.NodeRe
 		switch status.Code(callErr) {
 		case codes.OK:
 			responses = append(responses, results[i])
-		case codes.NotFound, codes.Unimplemented, codes.FailedPrecondition:
+		case codes.NotFound, codes.FailedPrecondition:
 		case codes.InvalidArgument, codes.PermissionDenied:
 			err = cmp.Or(err, callErr)
 		default:

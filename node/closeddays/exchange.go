@@ -11,7 +11,6 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/sys/loop"
-	"github.com/risknet/risknet/node/internal/siblings"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -35,9 +34,8 @@ type exchangeState struct {
 	hasFetched   atomic.Bool   // days were fetched from this peer since startup
 }
 
-// Run exchanges days with other nodes until the context ends.
+// Run exchanges days with the hub's nodes until the context ends.
 func (k *Keeper) Run(ctx context.Context) error {
-	defer siblings.StartIfNoNode(ctx, k.Env, k.copyStep)()
 	schedule := loop.Schedule{Every: retryInterval, Wake: k.wakeSignal}
 	for range schedule.Rounds(ctx) {
 		if err := k.exchangeWithHub(ctx); err != nil && ctx.Err() == nil {
@@ -85,7 +83,7 @@ func (k *Keeper) exchangeIfDue(ctx context.Context, peer *risk.NodeRecord) error
 		err = k.exchangeWith(ctx, client, peer, exchange)
 	}
 	switch status.Code(err) {
-	case codes.OK, codes.FailedPrecondition, codes.Unimplemented, codes.PermissionDenied: // another member, or an old release
+	case codes.OK, codes.FailedPrecondition, codes.PermissionDenied: // the errors come from another member
 		exchange.nextAtMillis.Store(now.Add(exchangeInterval).UnixMilli())
 		exchange.submissions.Store(submissions)
 	}

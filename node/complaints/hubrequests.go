@@ -35,9 +35,7 @@ import (
 const (
 	topicPermit = "permit" // product application; complaints have no topic
 	// topicProbe is a deliberately invalid topic, used to find hub nodes. A hub node rejects the
-	// topic, while any other node replies that it does not belong to the hub. An empty request with
-	// a valid topic cannot serve as the probe, because hub nodes of the previous release would
-	// store it as a real request.
+	// topic, while any other node replies that it does not belong to the hub.
 	topicProbe = "?"
 
 	maxRequests               = 1_000
@@ -132,8 +130,8 @@ func (s *Service) sendToHub(ctx context.Context, req *apiv1.PassToHubRequest) (*
 			code = status.Code(err)
 		}
 		switch code {
-		case codes.FailedPrecondition, codes.Unimplemented, codes.PermissionDenied:
-			// The node is not a hub node, runs an older version, or does not know the sender.
+		case codes.FailedPrecondition, codes.PermissionDenied:
+			// The node is not a hub node, or does not know the sender.
 		default:
 			unreachable = append(unreachable, probe.node.Name)
 		}

@@ -23,8 +23,8 @@ func (s Stale) MaxAgeWhenCutOff() time.Duration {
 	return defaultMaxAgeWhenCutOff
 }
 
-// String returns the text by which an institution's nodes compare these settings. Releases up to v0.6.0
-// send the same text for the defaults.
+// String returns the text by which an institution's nodes compare these settings. Siblings of different
+// releases compare it too, so it must not change.
 func (s Stale) String() string {
 	text := fmt.Sprintf("{%s %s %s}", s.AskEvery, s.MaxAge, s.Advice)
 	if s.isDefaultExplicit {

@@ -30,7 +30,7 @@ func TestExplicitMaxAgeAlsoLimitsANodeThatIsCutOff(t *testing.T) {
 	}
 }
 
-func TestDefaultStaleSettingsEqualThoseOfAnOlderSibling(t *testing.T) {
+func TestTextOfDefaultStaleSettingsIsStable(t *testing.T) {
 	if got, want := Default().Stale.String(), "{250ms 30s step_up}"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}

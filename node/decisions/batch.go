@@ -125,7 +125,7 @@ func (b *outcomeBatch) apply(ctx context.Context, r *outcomeReport, result *Outc
 		r.Payment.AddOutcome(c, o)
 	}
 	for _, c := range r.Checks {
-		// A v0.5.0 node would apply a repeated decline to the retry, so it must not see one.
+		// A repeated outcome that a later one has superseded is not sent to the sibling again.
 		if !r.isLocal(c) && (r.isCurrent() || slices.Contains(r.added, c)) {
 			result.PeerAnswers = append(result.PeerAnswers, c.Source)
 		} else {

@@ -53,17 +53,12 @@ func hasWholePayment(o *apiv1.PaymentOutcome, answers []*apiv1.Decision, from in
 	return isFound
 }
 
-// NeedsOlderAnswers reports whether the payment of an authorization is missing from the last two days, both here
-// and in peers. The other nodes must then be searched again from the returned time.
-func (a *Archive) NeedsOlderAnswers(ctx context.Context, o *apiv1.PaymentOutcome, institution string, peers []*apiv1.Decision) (from int64, isNeeded bool) {
-	return a.SearchRecent(ctx, o, institution, &PeerAnswers{Answers: [][]*apiv1.Decision{peers}}, 0)
-}
-
 // maxKeptAnswers bounds the memory of a batch whose transaction ids many terminals share.
 const maxKeptAnswers = 8
 
-// SearchRecent is like NeedsOlderAnswers, for the outcome with index i in peers. It keeps this node's answers in
-// peers, so that [Archive.ReportWithPeers] does not search for them again.
+// SearchRecent reports whether the payment of an authorization is missing from the last two days, both here and
+// in peers, where the outcome has index i. The other nodes must then be searched again from the returned time.
+// It keeps this node's answers in peers, so that [Archive.ReportWithPeers] does not search for them again.
 func (a *Archive) SearchRecent(ctx context.Context, o *apiv1.PaymentOutcome, institution string, peers *PeerAnswers, i int) (from int64, needsOlder bool) {
 	from = checklog.FirstSearchFrom(o, a.now())
 	if from <= 0 || o.TransactionId == "" {

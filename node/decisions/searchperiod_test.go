@@ -54,7 +54,7 @@ func TestApprovalOpensOldFilesOnlyForAnOldPayment(t *testing.T) {
 	for id, isOld := range map[string]bool{"old-1": false, "old-120": true} {
 		o := &apiv1.PaymentOutcome{TransactionId: id, Result: "approved"}
 		node.mustReport(t, o)
-		if _, isNeeded := node.NeedsOlderAnswers(t.Context(), o, "acme", nil); isNeeded != isOld {
+		if _, isNeeded := node.SearchRecent(t.Context(), o, "acme", &PeerAnswers{Answers: make([][]*apiv1.Decision, 1)}, 0); isNeeded != isOld {
 			t.Errorf("%s: the siblings are asked again: %v", id, isNeeded)
 		}
 	}

@@ -245,7 +245,6 @@ func callAcquirer[Out any](ctx context.Context, s *Service, acquirer string, cal
 	if err != nil {
 		return out, err
 	}
-	lastErr := problem.Errorf("partner: the nodes of %s are not responding; try again later", acquirer)
 	for _, record := range slices.DeleteFunc(nodes, func(r *risk.NodeRecord) bool { return r.Institution != acquirer }) {
 		conn, err := s.Dial(record)
 		if err != nil {
@@ -257,11 +256,8 @@ func callAcquirer[Out any](ctx context.Context, s *Service, acquirer string, cal
 		if err == nil {
 			return out, nil
 		}
-		if status.Code(err) == codes.Unimplemented {
-			lastErr = problem.Errorf("partner: node %s of %s does not support escrows; ask that institution to upgrade the node", record.Name, acquirer)
-		}
 	}
-	return out, rpcerror.From(lastErr, problem.WrongState)
+	return out, rpcerror.Errorf(problem.WrongState, "partner: the nodes of %s are not responding; try again later", acquirer)
 }
 
 // ListCustomerOrders asks an acquirer for the open orders of this institution's customers. It stores nothing.

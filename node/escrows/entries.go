@@ -43,21 +43,18 @@ func (s *Service) updateEntries() error {
 
 // setDecisionTask maintains the entry that asks a person to decide about the orders.
 //
-// A decision that is due early because the listings expire has an entry with another id. A node of
-// v0.3.0 does not know that date, so the nodes would open and close a shared entry in turn.
+// A decision that is due early because the listings expire has an entry with another id. Stored
+// entries and siblings use both ids.
 func (s *Service) setDecisionTask(v *apiv1.Escrow, now int64) error {
 	task := &apiv1.InboxEntry{What: "escrow_decide", Count: v.KeptOrders, DueMs: v.DecideByMs}
-	withoutExpiry := &apiv1.Escrow{State: v.State, KeptOrders: v.KeptOrders}
-	withoutExpiry.DecideByMs = v.StartedAtMs + escrow.DecideAfter.Milliseconds()
+	usualDueMs := v.StartedAtMs + escrow.DecideAfter.Milliseconds()
 	isPostponed := v.Words != ""
-	isEarly := !isPostponed && v.DecideByMs < withoutExpiry.DecideByMs
+	isEarly := !isPostponed && v.DecideByMs < usualDueMs
 	needsDecision := escrow.NeedsDecision(v, now)
 
-	err := s.setTask("escrow-decide-early-", v, needsDecision && isEarly, task)
-	if isEarly && escrow.NeedsDecision(withoutExpiry, now) {
-		return err // leave the other entry as an older node sets it
-	}
-	return errors.Join(err, s.setTask("escrow-decide-", v, needsDecision && !isEarly, task))
+	return errors.Join(
+		s.setTask("escrow-decide-early-", v, needsDecision && isEarly, task),
+		s.setTask("escrow-decide-", v, needsDecision && !isEarly, task))
 }
 
 // setTask opens an inbox entry for a pending task, and closes the entry when the task is gone. If a

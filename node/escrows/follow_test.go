@@ -212,22 +212,13 @@ func TestPostponementClosesTheEntryOfAnEarlyDecision(t *testing.T) {
 	n.advanceAndExpect(0, running)
 }
 
-// A node of v0.3.0 closes the entry "escrow-decide-" until day 27, and opens it from then on.
-func TestEarlyDecisionLeavesTheEntryOfAnOlderNodeAlone(t *testing.T) {
+func TestEarlyDecisionHasOneEntry(t *testing.T) {
 	n := newTestNode(t)
-	id := "escrow-decide-" + n.id
 	n.expiries = map[int]int64{0: n.clock.Add(33 * day).UnixMilli()}
 	n.advanceAndExpect(23*day, "running 2000 escrow_decide")
-	if e := n.box.Get(id); e != nil {
-		t.Fatalf("an older node would close %v", e)
-	}
 	n.advanceAndExpect(4*day, "running 2000 escrow_decide escrow_expiring")
-	oldTask := &apiv1.InboxEntry{What: "escrow_decide", Count: 2, DueMs: n.clock.Add(3 * day).UnixMilli()}
-	n.must(n.setTask("escrow-decide-", n.currentView(), true, oldTask))
-	cursor := n.box.Get(id).Cursor
-	n.must(n.tick())
-	if e := n.box.Get(id); e.Cursor != cursor {
-		t.Errorf("the older node's entry was changed to %v", e)
+	if e := n.box.Get("escrow-decide-" + n.id); e != nil {
+		t.Fatalf("the usual date has added the entry %v", e)
 	}
 	_, err := n.ChangeEscrow(t.Context(), &apiv1.ChangeEscrowRequest{Id: n.id, Change: escrow.Pay, Words: "delivered"})
 	n.must(err)

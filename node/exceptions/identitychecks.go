@@ -153,12 +153,6 @@ func (checks *IdentityChecks) fetch(ctx context.Context, peer *risk.NodeRecord) 
 	return checks.exchange(ctx, peer, &apiv1.IdentityChecksRequest{Known: &apiv1.ExceptionsRequest{Sums: sums}})
 }
 
-// Run pulls missing identity checks from the institution's other nodes until ctx is done.
-func (checks *IdentityChecks) Run(ctx context.Context) error {
-	siblings.Run(ctx, checks.Env, checks.copyStep)
-	return nil
-}
-
 // AnswerPeer serves another node of the institution. If the request carries new identity checks,
 // AnswerPeer merges them. Otherwise it sends the identity checks that the peer is missing.
 func (checks *IdentityChecks) AnswerPeer(req *apiv1.IdentityChecksRequest, stream grpc.ServerStreamingServer[apiv1.ExceptionsPart]) error {

@@ -28,11 +28,15 @@ import (
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/internal/endings"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/store"
 )
 
 // State is the part of the replicated state that exceptions need. The store implements it.
 type State interface {
 	Epochs() (risk.Epochs, error)
+	Reader() *store.Reader
+	Version() uint64
+	Head() risk.Head
 }
 
 // Keeper stores the institution's exceptions and serves the Overrides API.

@@ -27,11 +27,7 @@ func (k *Keeper) changeByCaller(ctx context.Context) (check.Exception, error) {
 		return check.Exception{}, rpcerror.Errorf(problem.Invalid,
 			"by: not a valid name; use one line of at most %d bytes", maxPersonBytes)
 	}
-	change := check.Exception{By: k.nodeTiebreaker(), Person: maskPerson(person)}
-	if k.Caller != nil { // a program that uses this package without a node may have none
-		change.Certificate = k.Caller(ctx).Name
-	}
-	return change, nil
+	return check.Exception{By: k.nodeTiebreaker(), Person: maskPerson(person), Certificate: k.Caller(ctx).Name}, nil
 }
 
 // maskPerson masks the personal numbers in an author's name. An e-mail address is a usual name for staff, and

@@ -219,7 +219,7 @@ func (k *Keeper) validateOverride(override *apiv1.Override) error {
 	return validateTokens(override)
 }
 
-// validateScope accepts a missing scope, because clients of the first release send none.
+// validateScope accepts a missing scope, for which defaultScopes apply.
 func validateScope(kind risk.Kind, scope *apiv1.Scope) error {
 	if scope == nil {
 		return nil

@@ -129,9 +129,8 @@ func (s *replicatedSet) sendDifferingBuckets(req *apiv1.ExceptionsRequest, build
 	return builder.part, sums, nil
 }
 
-// Run keeps the exceptions up to date, and raises the alarms about them, until ctx is done.
+// Run raises the alarms about exceptions until ctx is done.
 func (k *Keeper) Run(ctx context.Context) error {
-	defer siblings.StartIfNoNode(ctx, k.Env, k.copyStep)()
 	schedule := loop.Schedule{Pause: siblings.Interval, WaitFirst: true}
 	for range schedule.Rounds(ctx) {
 		k.orphans.refresh(k) // finds exceptions whose hash key was retired

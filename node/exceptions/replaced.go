@@ -8,7 +8,7 @@ import (
 )
 
 // What a manual exception has replaced is stored in notes. A note is a record without advice under a derived token.
-// It looks like a removal, so older nodes pass it on, and no list of exceptions shows it.
+// It looks like a removal, so no list of exceptions shows it.
 
 // addNote stores a note that lasts as long as the change e.
 func (c *changeList) addNote(e *check.Exception, epoch uint32, token risk.Token, leaf uint64, text string) {
@@ -23,11 +23,7 @@ func (k *Keeper) noteBaseline(e *check.Exception, t *apiv1.AskedListing, set *ch
 		changes.addNote(e, t.Epoch, token, e.Leaf, old.Comment)
 		return
 	}
-	state, hasListings := k.state.(listingStore)
-	if !hasListings {
-		return
-	}
-	listings, _ := readListings(state, tokenKey(e.Kind, t)) // without a baseline, every revision counts as new
+	listings, _ := readListings(k.state, tokenKey(e.Kind, t)) // without a baseline, every revision counts as new
 	if baseline := duty.NewBaseline(listings, e.Leaf); baseline != "" {
 		changes.addNote(e, t.Epoch, token, e.Leaf, string(baseline))
 	}

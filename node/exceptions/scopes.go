@@ -20,7 +20,7 @@ import (
 // failover, so the set is persisted and replicated along with the exceptions.
 type scopeSet []risk.Scope
 
-// defaultScopes apply to exceptions from clients of the first release, which send no scope. They
+// defaultScopes apply to exceptions that were sent or stored without a scope. They
 // cover single addresses and domains of two to ten labels.
 var defaultScopes = map[risk.Kind]scopeSet{
 	risk.KindIP:     {{Family: risk.FamilyIPv4, Length: 32}, {Family: risk.FamilyIPv6, Length: 128}},

@@ -2,8 +2,11 @@ package exceptions
 
 import (
 	"bytes"
+	"context"
+	"errors"
 	"fmt"
 	"log/slog"
+	"os"
 	"strings"
 	"testing"
 	"time"
@@ -17,6 +20,7 @@ import (
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/wire"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/store"
 	"github.com/risknet/risknet/token"
 )
 
@@ -39,7 +43,8 @@ func newTestNode(t testing.TB) *testNode {
 	node := &testNode{t: t, now: time.UnixMilli(1_750_000_000_000), epochs: risk.Epochs{Live: []risk.OpenEpoch{{Epoch: 1}}}}
 	node.env = &env.Env{Config: &config.Config{Data: t.TempDir()}, Identity: identity.Identity{Institution: "member"},
 		Log: slog.New(slog.NewTextHandler(&node.log, nil)), Now: func() time.Time { return node.now },
-		Nodes: func() ([]*risk.NodeRecord, error) { return nil, nil }}
+		Caller: func(context.Context) identity.Identity { return identity.Identity{} },
+		Nodes:  func() ([]*risk.NodeRecord, error) { return nil, nil }}
 	node.mustOpen()
 	return node
 }
@@ -51,7 +56,7 @@ func (node *testNode) open() error {
 		return err
 	}
 	checker.Begin(emptySource{}, check.Batch{Version: 1, Head: risk.Head{Size: 1}})
-	if node.Keeper, err = New(node.env, node, checker, func() {}); err != nil {
+	if node.Keeper, err = New(node.env, testState{emptyStore, node}, checker, func() {}); err != nil {
 		return err
 	}
 	node.identities, err = NewIdentityChecks(node.env, checker, nil)
@@ -65,8 +70,31 @@ func (node *testNode) mustOpen() {
 	}
 }
 
-// Epochs implements [State].
-func (node *testNode) Epochs() (risk.Epochs, error) { return node.epochs, nil }
+// emptyStore is a state without listings. All tests share it, because a store is slow to open.
+var emptyStore *store.Store
+
+func TestMain(m *testing.M) {
+	dir, err := os.MkdirTemp("", "exceptions")
+	if err != nil {
+		panic(err)
+	}
+	emptyStore, err = store.Open(dir, store.Options{Logger: slog.New(slog.DiscardHandler)})
+	if err != nil {
+		panic(err)
+	}
+	m.Run()
+	if err := errors.Join(emptyStore.Close(), os.RemoveAll(dir)); err != nil {
+		panic(err)
+	}
+}
+
+// testState is a [State] whose epochs the test sets.
+type testState struct {
+	*store.Store
+	node *testNode
+}
+
+func (s testState) Epochs() (risk.Epochs, error) { return s.node.epochs, nil }
 
 // emptySource is a [check.Source] without listings.
 type emptySource struct{}

@@ -16,16 +16,7 @@ import (
 // by the leaf of that listing's first report. Importers up to v0.5.0 name a later leaf, so if a subject has
 // several listings, they cannot lower its advice.
 
-// listingStore is the part of the store that tells listings apart. If a [State] lacks it, no exception is lowered.
-type listingStore interface {
-	Reader() *store.Reader
-	Version() uint64
-	Head() risk.Head
-}
-
-var _ listingStore = (*store.Store)(nil)
-
-func readListings(state listingStore, key check.Key) ([]risk.ListingDetail, error) {
+func readListings(state State, key check.Key) ([]risk.ListingDetail, error) {
 	details, _, err := state.Reader().Standing(state.Version(), key.Kind, key.Token)
 	if errors.Is(err, store.ErrVersionGone) {
 		details, _, err = state.Reader().Standing(state.Version(), key.Kind, key.Token)
@@ -41,13 +32,9 @@ type ownListings struct {
 }
 
 func (k *Keeper) readOwnListings(e *check.Exception, tokens []*apiv1.AskedListing) ownListings {
-	state, hasListings := k.state.(listingStore)
-	if !hasListings {
-		return ownListings{}
-	}
-	own := ownListings{ledgerSize: state.Head().Size}
+	own := ownListings{ledgerSize: k.state.Head().Size}
 	for _, t := range tokens {
-		details, err := readListings(state, tokenKey(e.Kind, t))
+		details, err := readListings(k.state, tokenKey(e.Kind, t))
 		if err != nil {
 			return ownListings{}
 		}

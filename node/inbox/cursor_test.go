@@ -25,9 +25,9 @@ func (s *entryStream) Send(e *apiv1.InboxEntry) error {
 }
 
 // newInboxOfThree returns an inbox with the entries a, b and c. Its watches end after the last entry.
-func newInboxOfThree(t *testing.T, protocol uint32) *testInbox {
+func newInboxOfThree(t *testing.T) *testInbox {
 	t.Helper()
-	inbox := newTestInboxUnder(t, protocol, reporterID)
+	inbox := newTestInboxUnder(t, risk.ProtocolVersion, reporterID)
 	for _, id := range []string{"a", "b", "c"} {
 		requireNoError(t, inbox.Put(id, func(*apiv1.InboxEntry) bool { return true }))
 	}
@@ -63,8 +63,8 @@ func (inbox *testInbox) wantAfter(cursor uint64, want string) map[string]uint64 
 }
 
 func TestOldOrForeignCursorSkipsNothing(t *testing.T) {
-	inbox := newInboxOfThree(t, risk.ProtocolVersion)
-	inbox.wantAfter(2, "abc") // saved under protocol 10
+	inbox := newInboxOfThree(t)
+	inbox.wantAfter(2, "abc") // an untagged cursor that a reader has stored
 	for _, changeSequence := range []func(){
 		func() { inbox.ID = risk.ID{1, 0, 1} },
 		func() { inbox.Life++ },
@@ -80,13 +80,4 @@ func TestOldOrForeignCursorSkipsNothing(t *testing.T) {
 	handled, err := inbox.HandleEntry(t.Context(), &apiv1.HandleEntryRequest{Id: "a", State: StateDone})
 	requireNoError(t, err)
 	inbox.wantAfter(handled.Cursor, "")
-}
-
-func TestCursorIsPlainUnderProtocol10(t *testing.T) {
-	inbox := newInboxOfThree(t, 10)
-	if cursor := inbox.wantAfter(2, "c")["c"]; cursor != 3 {
-		t.Errorf("got the cursor %d, want 3", cursor)
-	}
-	inbox.wantAfter(4, "abc")
-	inbox.wantAfter(1<<52|2<<20, "abc") // from a sibling that has already reached protocol 11
 }

@@ -18,12 +18,10 @@ package lookback
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"path/filepath"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/risknet/risknet/check"
@@ -38,7 +36,8 @@ import (
 
 // State is the part of the replicated state that alerts need. The store implements it.
 type State interface {
-	Reader() *store.Reader
+	moves.State
+	Epochs() (risk.Epochs, error)
 	RulesActivation() (risk.RulesActivation, error)
 }
 
@@ -57,9 +56,6 @@ type Keeper struct {
 	pairScan pairScan
 	// reviewMu is held while notes are examined and changed, which can take several transactions.
 	reviewMu sync.Mutex
-
-	queue   chan *store.PaymentNote // nil after UseLog; see notequeue.go
-	dropped atomic.Uint64
 }
 
 const (
@@ -83,15 +79,12 @@ func Open(e *env.Env, state State, checker *check.Checker, writeError func() err
 		Alerts: maxAlerts, First: uint64(e.Now().UnixMicro()),
 	}
 	k := &Keeper{Env: e, state: state, checker: checker, writeError: writeError, checks: &checklog.Log{}}
-	if ledger, ok := state.(moves.State); ok { // State is released, and cannot get more methods
-		k.moved.detector = moves.NewDetector(ledger)
-	}
+	k.moved.detector = moves.NewDetector(state)
 	k.register(dir, options)
 	var err error
 	if k.journal, err = store.OpenJournal(dir, options); err != nil {
 		return nil, err
 	}
-	k.queue = make(chan *store.PaymentNote, maxQueuedNotes)
 	k.pairScan.scannedAt, k.pairScan.searched = e.Now().UnixMilli(), map[risk.Token]struct{}{}
 	k.backlog.wake = make(chan struct{}, 1)
 	return k, nil
@@ -102,7 +95,7 @@ func (k *Keeper) UseLog(checks *checklog.Log) error {
 	if k == nil {
 		return nil
 	}
-	k.checks, k.queue = checks, nil
+	k.checks = checks
 	if k.journal.Forgotten() != 0 {
 		return nil
 	}
@@ -127,20 +120,12 @@ func (k *Keeper) stateTime() int64 { return max(k.Now().UnixMilli(), k.checker.L
 // Record must be called for each check, after the check was added to the log. It ignores checks made on behalf
 // of other institutions, which must keep their own records.
 //
-// Record never waits for the disk. If it returns true, the caller should call [Keeper.CountDropped].
-func (k *Keeper) Record(caller *identity.Identity, q *check.Query, v *risk.Verdict) (dropped bool) {
-	switch {
-	case k == nil || caller.Institution != k.Institution():
-	case k.queue != nil:
-		return k.queueNote(q, v)
-	case v.Head.Size < k.backlog.searchedSize.Load():
+// Record never waits for the disk.
+func (k *Keeper) Record(caller *identity.Identity, q *check.Query, v *risk.Verdict) {
+	if k != nil && caller.Institution == k.Institution() && v.Head.Size < k.backlog.searchedSize.Load() {
 		k.backlog.addLateCheck(q.Now.UnixMilli())
 	}
-	return false
 }
-
-// CountDropped adds to the count of dropped notes.
-func (k *Keeper) CountDropped(notes uint64) { k.dropped.Add(notes) }
 
 // fillNote copies data from a check into a note. The note shares no memory with the check.
 func fillNote(note *store.PaymentNote, q *check.Query, v *risk.Verdict) {
@@ -188,7 +173,7 @@ func (k *Keeper) maintain(ctx context.Context) {
 	schedule := loop.Schedule{Pause: idlePause, WaitFirst: true}
 	for range schedule.Rounds(ctx) {
 		before := k.journal.Stats()
-		if err := errors.Join(k.writeQueuedNotes(), k.expire()); err != nil {
+		if err := k.expire(); err != nil {
 			k.Log.Error("alarm", "error", err)
 		}
 		after := k.journal.Stats()
@@ -217,12 +202,11 @@ func (k *Keeper) Flush() error {
 	if k == nil {
 		return nil
 	}
-	err := k.writeQueuedNotes()
 	hasDeferredAlerts := len(k.moved.deferred(k.expiredBefore())) > 0
 	if (k.backlog.hasLateChecks() || hasDeferredAlerts) && k.writeError() == nil {
-		err = errors.Join(err, k.journal.SetCursor(0)) // the next start searches everything
+		return k.journal.SetCursor(0) // the next start searches everything
 	}
-	return err
+	return nil
 }
 
 // Stats returns the size of the journal. Its notes include the logged checks.
@@ -252,7 +236,7 @@ func (k *Keeper) Dropped() uint64 {
 	if k == nil {
 		return 0
 	}
-	return k.dropped.Load() + k.checks.Stats(0).Lost
+	return k.checks.Stats(0).Lost
 }
 
 // OldestNoteAge returns the age of the oldest check. There are no alerts about older payments.

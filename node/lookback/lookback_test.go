@@ -18,7 +18,6 @@ import (
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/testkit/await"
-	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/node/decisions"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
@@ -250,24 +249,6 @@ func TestFullBacklogSearchesWholeJournal(t *testing.T) {
 	}
 	node.searchListingChanges()
 	node.wantAlerts(0, "listed T-1 allow step_up")
-}
-
-func TestFullQueueDropsAndCountsNotes(t *testing.T) {
-	node := newTestNode(t)
-	node.restart(func(*config.Config) { node.writesNotes = true })
-	node.keeper.queue = make(chan *store.PaymentNote, 3)
-	for i := range 10 {
-		if got := node.checkPayment("member", fmt.Sprint("T-", i), phone).Advice; got != "allow" {
-			t.Fatalf("check %d: got %s, want allow", i, got)
-		}
-	}
-	if dropped := node.keeper.Dropped(); dropped != 7 {
-		t.Errorf("%d notes were dropped, want 7", dropped)
-	}
-	node.searchListingChanges()
-	if notes := node.keeper.Stats().Notes; notes != 3 {
-		t.Errorf("%d notes are kept, want 3", notes)
-	}
 }
 
 func TestNearlyFullDiskDropsNotes(t *testing.T) {

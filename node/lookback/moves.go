@@ -56,7 +56,7 @@ func (k *Keeper) findMove(id risk.ListingID, onlyWithinToken bool) (key store.Ke
 	defer k.moved.mu.Unlock()
 	view := k.checker.Load()
 	detail, err := k.state.Reader().ByID(view.Version, id)
-	if err == nil && detail != nil && k.moved.detector != nil {
+	if err == nil && detail != nil {
 		key = store.Key{Kind: detail.Listing.Item.Kind, Token: detail.Body.Token}
 		now := k.stateTime()
 		if !onlyWithinToken {

@@ -218,8 +218,8 @@ func (k *Keeper) findCaseMember(id risk.ListingID, lookups []risk.TokenLookup) (
 }
 
 func (k *Keeper) inSameReport(a, b risk.ListingID) (bool, error) {
-	if a == b || k.moved.detector == nil {
-		return a == b, nil
+	if a == b {
+		return true, nil
 	}
 	k.moved.mu.Lock()
 	defer k.moved.mu.Unlock()
@@ -228,7 +228,7 @@ func (k *Keeper) inSameReport(a, b risk.ListingID) (bool, error) {
 
 // findReplacement returns the candidate to which a listing has moved, or nil.
 func (k *Keeper) findReplacement(old *risk.ListingDetail, candidates []*risk.ListingDetail) (*risk.ListingDetail, error) {
-	if len(candidates) == 0 || k.moved.detector == nil {
+	if len(candidates) == 0 {
 		return nil, nil
 	}
 	k.moved.mu.Lock()

@@ -10,7 +10,6 @@ import (
 	"github.com/risknet/risknet/internal/sys/loop"
 	"github.com/risknet/risknet/node/internal/checklog"
 	"github.com/risknet/risknet/risk"
-	"github.com/risknet/risknet/store"
 )
 
 // A check from before a key rotation lacks the tokens of newer listings. A later check of the same subject
@@ -35,17 +34,9 @@ type pairScan struct {
 	searched map[risk.Token]struct{}
 }
 
-type epochState interface{ Epochs() (risk.Epochs, error) }
-
-var _ epochState = (*store.Store)(nil)
-
 // openEpochs returns the oldest and the newest open epoch, or zeros if the state has none.
 func (k *Keeper) openEpochs() (oldest, newest risk.Epoch, err error) {
-	state, hasEpochs := k.state.(epochState) // State is released
-	if !hasEpochs {
-		return 0, 0, nil
-	}
-	epochs, err := state.Epochs()
+	epochs, err := k.state.Epochs()
 	if err != nil || len(epochs.Live) == 0 {
 		return 0, 0, err
 	}

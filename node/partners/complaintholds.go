@@ -73,8 +73,7 @@ func (s *Service) endedMerchantListings(c *risk.Complaint) (listings []*risk.Lis
 }
 
 // requestsOpenAt returns the current state of the institution's hold requests that were open at the
-// given time. Requests from older releases omit the merchant, so it is looked up in the stored
-// answers to payment checks.
+// given time. If a request omits the merchant, it is looked up in the stored decisions.
 func (s *Service) requestsOpenAt(ctx context.Context, atMillis int64) ([]*apiv1.Hold, error) {
 	var holds, withoutMerchant []*apiv1.Hold
 	var orders []string

@@ -8,9 +8,6 @@ import (
 	"slices"
 	"sync"
 
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
-
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/internal/siblings"
@@ -159,9 +156,6 @@ func (s *Service) copyMessagesFromNode(ctx context.Context, from *risk.NodeRecor
 	after := s.copies.cursorOf(from.Node)
 	for hasMore := true; hasMore; {
 		response, err := apiv1.NewPartnerNodesClient(conn).CopyMessages(ctx, &apiv1.CopyMessagesRequest{After: after})
-		if status.Code(err) == codes.Unimplemented { // an older node has no such call
-			break
-		}
 		if err != nil {
 			return err
 		}

@@ -9,9 +9,6 @@ import (
 	"sync"
 	"time"
 
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
-
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/ledger"
@@ -227,8 +224,6 @@ func (s *Service) deliverBatch(ctx context.Context, to apiv1.PartnerNodesClient,
 	defer cancel()
 	response, err := to.DeliverMessages(callCtx, req)
 	switch {
-	case status.Code(err) == codes.Unimplemented:
-		return nil, problem.Errorf("node %s of %s does not support holds and warnings; ask %s to upgrade the node", node.Name, node.Institution, node.Institution)
 	case err != nil:
 		return nil, problem.Errorf("node %s of %s does not answer", node.Name, node.Institution)
 	case len(response.Results) != len(req.Messages):

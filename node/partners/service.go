@@ -45,7 +45,6 @@ import (
 	"github.com/risknet/risknet/ledger"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/internal/owndata"
-	"github.com/risknet/risknet/node/internal/siblings"
 	"github.com/risknet/risknet/node/messages"
 	"github.com/risknet/risknet/node/serving"
 	"github.com/risknet/risknet/partner"
@@ -136,10 +135,9 @@ func Open(e *env.Env, incarnation uint64, deps Dependencies) (*Service, error) {
 	return s, nil
 }
 
-// Run delivers messages, copies messages from the institution's other nodes and ends expired holds.
+// Run delivers messages, copies messages from partners and ends expired holds.
 // It returns when ctx is done.
 func (s *Service) Run(ctx context.Context) error {
-	defer siblings.StartIfNoNode(ctx, s.Env, s.copyStep)()
 	s.backgroundTasks.Go(func() { s.repeat(ctx, nil, func() error { return s.copyFromPartners(ctx) }) })
 	defer s.backgroundTasks.Wait()
 	if err := s.updateOpenEntries(); err != nil {

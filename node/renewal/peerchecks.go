@@ -142,7 +142,7 @@ func (pc *peerChecks) updateAlarm(refused map[nodeAddress]refusal) {
 
 // describe returns an operator-facing message with the remedy.
 func (r *refusal) describe(address nodeAddress) string {
-	// Open connections last until either node restarts. Programs of earlier releases search for this text.
+	// Open connections last until either node restarts. Front ends search for this text.
 	const consequence = "open connections go on until one of the two restarts"
 	if r.isLocalCertificate {
 		return fmt.Sprintf("%s (%s) refuses this node's certificate, and %s (TLS error: %s): add the certificate's CA to tls.ca on the refusing node, or get another certificate for this node", address.name, address.institution, consequence, r.err)

@@ -101,8 +101,8 @@ func (s *Service) answer(ctx context.Context, scratch *checkScratch, request []b
 		response.message.OtherInstitution = foreignMessage(s.config.Institution, foreign)
 	}
 	s.recordDecision(scratch, final, response)
-	if isAboutPayment && s.config.Record(&scratch.caller, &scratch.query, &scratch.verdict) { // true means that the record was dropped
-		scratch.unrecorded++
+	if isAboutPayment {
+		s.config.Record(&scratch.caller, &scratch.query, &scratch.verdict)
 	}
 	wire.AddChinese(&response.message)
 	if decoded.explain {

@@ -39,7 +39,7 @@ func newFixture(t testing.TB, edits ...func(*Config, *check.Config)) *fixture {
 		Stage: &AnswerUsage{}, Metrics: NewMetrics(prometheus.NewRegistry()),
 		CallerOf:   func(context.Context) identity.Identity { return nodeCaller },
 		IsServed:   func(caller identity.Identity) bool { return caller == nodeCaller },
-		MaySendRaw: func(identity.Identity) error { return nil }, Record: func(*identity.Identity, *check.Query, *risk.Verdict) bool { return false }}
+		MaySendRaw: func(identity.Identity) error { return nil }, Record: func(*identity.Identity, *check.Query, *risk.Verdict) {}}
 	// The callback Nobody detects placeholder values, such as "unknown". The callback Noted counts
 	// the fields that have an unrecognized value.
 	checkConfig := check.Config{Now: config.Now, Nobody: config.Keys.NonIdentifyingNote, Products: config.Keys.Products, Noted: config.Metrics.CountBadField}

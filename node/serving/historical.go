@@ -31,7 +31,7 @@ type Historical struct {
 // keys must include the token keys then in use.
 func NewHistorical(ctx context.Context, st *store.Store, keys []TokenKey, asOf time.Time) (*Historical, error) {
 	config := Config{Now: func() time.Time { return asOf }, Keys: NewKeys(keys, nil), Stage: &AnswerUsage{}, Metrics: NewMetrics(prometheus.NewRegistry()),
-		MaySendRaw: func(identity.Identity) error { return nil }, Record: func(*identity.Identity, *check.Query, *risk.Verdict) bool { return false }}
+		MaySendRaw: func(identity.Identity) error { return nil }, Record: func(*identity.Identity, *check.Query, *risk.Verdict) {}}
 	var err error
 	isKnownValue := func(string, string) bool { return true } // accept any institution's custom field values
 	// The callback Nobody detects values that identify nobody, such as "unknown".

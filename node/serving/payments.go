@@ -15,16 +15,11 @@ type PaymentCounter interface {
 	// field. Uncertain answers are counted separately, because they say nothing about listings and
 	// rules.
 	Count(institution string, certain, uncertain *[risk.Deny + 1]uint32)
+	// CountChanged takes the place of Count for an answer whose final advice is not the network's.
+	CountChanged(institution string, network, final risk.Advice, isUncertain bool)
 	// RecordStoppedPayment records a check whose advice was stricter than observe. It must not
 	// retain q or v, because the next check overwrites them.
 	RecordStoppedPayment(q *check.Query, v *risk.Verdict)
-}
-
-// finalCounter is a PaymentCounter that also counts the final advice. It is a separate interface,
-// because PaymentCounter is released.
-type finalCounter interface {
-	// CountChanged takes the place of Count for an answer whose final advice is not the network's.
-	CountChanged(institution string, network, final risk.Advice, isUncertain bool)
 }
 
 // countPayment counts an answer. flushPayments later passes the counts to the PaymentCounter.
@@ -37,15 +32,12 @@ func (s *Service) countPayment(scratch *checkScratch, final risk.Advice) {
 	if payment.Stops(v.Advice) && !isUncertain {
 		s.config.Payments.RecordStoppedPayment(q, v)
 	}
-	if final != v.Advice {
-		if counter, ok := s.config.Payments.(finalCounter); ok {
-			counter.CountChanged(scratch.caller.Institution, v.Advice, final, isUncertain)
-			return
-		}
-	}
-	if isUncertain {
+	switch {
+	case final != v.Advice:
+		s.config.Payments.CountChanged(scratch.caller.Institution, v.Advice, final, isUncertain)
+	case isUncertain:
 		scratch.uncertainCounts[v.Advice]++
-	} else {
+	default:
 		scratch.certainCounts[v.Advice]++
 	}
 }

@@ -23,6 +23,14 @@ func (r *recordedPayments) Count(_ string, certain, uncertain *[risk.Deny + 1]ui
 	}
 }
 
+func (r *recordedPayments) CountChanged(_ string, network, _ risk.Advice, isUncertain bool) {
+	if isUncertain {
+		r.uncertain[network]++
+	} else {
+		r.answers[network]++
+	}
+}
+
 func (r *recordedPayments) RecordStoppedPayment(*check.Query, *risk.Verdict) { r.stoppedPayments++ }
 
 // An answer is uncertain if its cause is stale data, damaged data, an error or an unreadable field.

@@ -68,9 +68,8 @@ func TestRedisCheckCanBeARefund(t *testing.T) {
 func TestRefundIsNotRecordedAsAPayment(t *testing.T) {
 	recorded := 0
 	f := newFixture(t, func(c *Config, _ *check.Config) {
-		c.Record = func(*identity.Identity, *check.Query, *risk.Verdict) bool {
+		c.Record = func(*identity.Identity, *check.Query, *risk.Verdict) {
 			recorded++
-			return false
 		}
 	})
 	for _, isRefund := range []bool{false, true} {

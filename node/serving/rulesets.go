@@ -110,13 +110,3 @@ func disabledRules(activation *risk.RulesActivation, set check.RuleSet, now int6
 	}
 	return off
 }
-
-// RulesOff returns the active set's disabled rules, as of the replicated network clock.
-func RulesOff(st *store.Store) ([]check.RuleOff, error) {
-	list, err := st.RulesOff()
-	off := make([]check.RuleOff, len(list))
-	for i, rule := range list {
-		off[i] = check.RuleOff{Rule: rule.Rule, Until: rule.Until}
-	}
-	return off, err
-}

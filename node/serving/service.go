@@ -37,13 +37,10 @@ type Config struct {
 	// MaySendRaw authorizes a caller to send plain identifiers. It returns an error if the caller
 	// must send tokens (keyed hashes) instead.
 	MaySendRaw func(identity.Identity) error
-	// Record is called for each answer, after Decisions has stored it. It returns true if it had to drop
-	// the answer. It must not retain its arguments.
-	Record func(*identity.Identity, *check.Query, *risk.Verdict) (dropped bool)
+	// Record is called for each answer, after Decisions has stored it. It must not retain its arguments.
+	Record func(*identity.Identity, *check.Query, *risk.Verdict)
 	// Prefetch is called before a check. It warms the CPU cache for Record. It may be nil.
 	Prefetch func(*check.Query)
-	// Unrecorded is called after a request in which Record dropped answers. It receives their number.
-	Unrecorded func(uint64)
 	// Payments counts payments. It may be nil.
 	Payments PaymentCounter
 	// Decisions assigns ids to answers and stores them. If it is nil, answers have no id.
@@ -86,7 +83,6 @@ type checkScratch struct {
 	reply           reply
 	recorderState   decisions.RequestState // per-request state of Config.Decisions
 	tally           tally                  // answers that are not in the metrics yet
-	unrecorded      uint64                 // answers that Config.Record has dropped
 	certainCounts   [risk.Deny + 1]uint32  // answers by advice; see PaymentCounter.Count
 	uncertainCounts [risk.Deny + 1]uint32  // the same, for answers based on bad data
 }
@@ -140,10 +136,6 @@ func (scratch *checkScratch) setTime(now time.Time) {
 func (s *Service) releaseScratch(scratch *checkScratch) {
 	s.metrics.addTally(&scratch.tally, s.checker)
 	s.flushPayments(scratch)
-	if scratch.unrecorded > 0 {
-		s.config.Unrecorded(scratch.unrecorded)
-		scratch.unrecorded = 0
-	}
 	if s.config.Decisions != nil {
 		s.config.Decisions.End(&scratch.recorderState)
 	}

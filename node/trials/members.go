@@ -6,8 +6,6 @@ import (
 	"sync"
 
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/node/env"
@@ -129,12 +127,10 @@ func (s *Service) addSiblingQuestions(ctx context.Context, siblings []*risk.Node
 		return apiv1.NewTrialsClient(conn).ListQuestions(ctx, &apiv1.ListQuestionsRequest{Limit: uint32(limit), ThisNode: true})
 	})
 	for i, err := range errs {
-		switch status.Code(err) {
-		case codes.OK:
-			result.Questions = append(result.Questions, responses[i].Questions...)
-		case codes.Unimplemented: // an older release, which has no questions to list
-		default:
+		if err != nil {
 			result.Unreachable = append(result.Unreachable, siblings[i].Name)
+			continue
 		}
+		result.Questions = append(result.Questions, responses[i].Questions...)
 	}
 }

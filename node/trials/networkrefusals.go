@@ -318,7 +318,7 @@ func askMember[Out any](ctx context.Context, s *Service, nodes []*risk.NodeRecor
 		if err == nil {
 			err = nodeErr
 		}
-		if code := status.Code(nodeErr); ctx.Err() != nil || code != codes.Unavailable && code != codes.Unimplemented && code != codes.FailedPrecondition {
+		if code := status.Code(nodeErr); ctx.Err() != nil || code != codes.Unavailable && code != codes.FailedPrecondition {
 			break
 		}
 	}

@@ -57,8 +57,7 @@ func newPolicyNode(t *testing.T) *policyNode {
 		Metrics:    serving.NewMetrics(prometheus.NewRegistry()),
 		IsServed:   func(identity.Identity) bool { return true },
 		MaySendRaw: func(identity.Identity) error { return nil },
-		Record:     func(*identity.Identity, *check.Query, *risk.Verdict) bool { return true },
-		Unrecorded: func(uint64) {}, // receives the number of answers that were not recorded
+		Record:     func(*identity.Identity, *check.Query, *risk.Verdict) {},
 		Decisions:  decisions.NewRecorder(decisions.NodeIDPrefix{1}, node.logs, 1_000_000)})
 	return node
 }

@@ -499,12 +499,7 @@ const unreachableReason = "cannot be reached"
 // name of the node or member.
 func missingReason(err error) i18n.Text {
 	st := status.Convert(err)
-	if isAboutUnknownFields(st) {
-		return i18n.Textf("runs an older release")
-	}
 	switch st.Code() {
-	case codes.Unimplemented:
-		return i18n.Textf("runs an older release")
 	case codes.FailedPrecondition, codes.ResourceExhausted, codes.PermissionDenied, codes.InvalidArgument, codes.Unauthenticated:
 		return i18n.Pair(st.Message(), cmp.Or(problem.Chinese(err), rpcerror.Chinese(st)))
 	case codes.DeadlineExceeded, codes.Canceled:

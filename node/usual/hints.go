@@ -234,9 +234,9 @@ func (k *Keeper) hubNodes(ctx context.Context) (nodesOfHub []*risk.NodeRecord, e
 	})
 	for i, node := range nodesToProbe {
 		switch peer := k.hints.peers[node.Node]; status.Code(errs[i]) {
-		case codes.OK, codes.FailedPrecondition, codes.Unimplemented, codes.PermissionDenied:
-			// Only a hub node returns OK. The three error codes come from non-hub nodes or old
-			// releases. After any other error, the node is probed again.
+		case codes.OK, codes.FailedPrecondition, codes.PermissionDenied:
+			// Only a hub node returns OK. The two error codes come from other nodes.
+			// After any other error, the node is probed again.
 			peer.belongsToHub, peer.nextCheck = errs[i] == nil, k.Now().Add(hubCheckInterval)
 		}
 	}

@@ -143,17 +143,3 @@ func TestInvalidCountRequestIsRefused(t *testing.T) {
 	wallet.answerPayments(9, 1)
 	wallet.wantHours("wallet", time.UnixMilli(-1), wallet.network.At.UTC().Format("01-02 15")+" allow 9 deny 1")
 }
-
-func TestDemoPaymentsAreAddedToCounts(t *testing.T) {
-	network, _, wallet, _ := newTestNetwork(t)
-	wallet.stop()
-	yesterday := network.At.Add(-26 * time.Hour)
-	payments := []*apiv1.PaymentHour{{AtMs: yesterday.Truncate(time.Hour).UnixMilli(), Allow: 40, Deny: 2}, {AtMs: network.At.Truncate(time.Hour).UnixMilli(), Allow: 30, Deny: 1}}
-	if err := AddDemoPayments(wallet.env, "wallet", payments); err != nil {
-		t.Fatal(err)
-	}
-	wallet.start()
-	wallet.answerPayments(9, 1)
-	wallet.saveDayRecords()
-	wallet.wantHours("wallet", yesterday.Add(-time.Hour), yesterday.UTC().Format("01-02 15")+" allow 40 deny 2", network.At.UTC().Format("01-02 15")+" allow 39 deny 2")
-}

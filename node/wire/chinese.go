@@ -6,7 +6,7 @@ import (
 )
 
 // AddChinese fills in an answer's missing Chinese texts, which it derives from the other fields.
-// Answers are stored without these texts to save disk space, and older nodes do not send them.
+// Answers are stored without these texts to save disk space.
 func AddChinese(answer *apiv1.CheckResponse) {
 	for _, reason := range answer.GetReasons() {
 		addAppealInChinese(reason.Exit)

@@ -71,16 +71,12 @@ func (c codec) Unmarshal(data mem.BufferSlice, v any) error {
 	return nil
 }
 
-// UnknownFields is part of the error text of [KnownFieldsOnly]. Clients search for it to detect a
-// node that is too old for their request.
-const UnknownFields = "fields that this node does not know"
-
 // KnownFieldsOnly validates messages. It returns an error if one has unknown fields, so that the
-// sender does not assume that they took effect.
+// sender does not assume that they took effect. v0.9.0's programs search the error's text, so do not reword it.
 func KnownFieldsOnly(messages ...protobuf.Message) error {
 	for _, m := range messages {
 		if unknown := m.ProtoReflect().GetUnknown(); len(unknown) > 0 {
-			return fmt.Errorf("request: %s has %d bytes of "+UnknownFields+"; use the .proto files for the node's version", m.ProtoReflect().Descriptor().Name(), len(unknown))
+			return fmt.Errorf("request: %s has %d bytes of fields that this node does not know; use the .proto files for the node's version", m.ProtoReflect().Descriptor().Name(), len(unknown))
 		}
 	}
 	return nil

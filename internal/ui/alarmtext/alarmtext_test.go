@@ -1,7 +1,6 @@
 package alarmtext
 
 import (
-	"slices"
 	"strings"
 	"testing"
 
@@ -15,14 +14,6 @@ func TestEachKindIsExplained(t *testing.T) {
 		text := Of(alarm)
 		if !key.IsTranslated() || text.String() != alarm || !strings.HasPrefix(text.Chinese(), key.Chinese()) || !strings.Contains(text.Chinese(), alarm) {
 			t.Errorf("%s: got %q and %q", kind, text, text.Chinese())
-		}
-	}
-}
-
-func TestOldAlarmsHaveKnownKinds(t *testing.T) {
-	for _, old := range oldAlarms {
-		if kindOf(old.phrase) != old.kind || !slices.Contains(Kinds, old.kind) {
-			t.Errorf("%q has the unknown kind %q", old.phrase, old.kind)
 		}
 	}
 }

@@ -22,8 +22,7 @@ import (
 )
 
 // Log stores each node's last step about each matter, such as one inbox entry or one exception. Two
-// steps conflict if they differ, and neither node knew the other's step. Nodes of v0.3.0 neither
-// write nor copy these records.
+// steps conflict if they differ, and neither node knew the other's step.
 type Log struct {
 	env   *env.Env
 	inbox Inbox
@@ -43,11 +42,11 @@ type change struct {
 	isIgnoredWhenConnected bool
 }
 
-// class says with which other steps about its matter a step conflicts.
+// class says with which other steps about its matter a step conflicts. A step with the empty class sets
+// a state, and conflicts with steps that have another value.
 type class string
 
 const (
-	setsState class = ""         // with steps that have another value
 	setsWhole class = "whole"    // with all steps, because its value omits the content of the list or draft
 	addsItems class = "addition" // with all steps except additions
 )

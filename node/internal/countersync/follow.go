@@ -153,7 +153,7 @@ func (f *follower) run(ctx context.Context) {
 }
 
 func (f *follower) handleFailure(err error) {
-	hasNoPayments := status.Code(err) == codes.Unimplemented // an earlier release, or it counts nothing
+	hasNoPayments := status.Code(err) == codes.Unimplemented // see errNoCounters
 	f.mu.Lock()
 	mustWait := time.Now().Before(f.waitUntil)
 	f.mu.Unlock()

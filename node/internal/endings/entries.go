@@ -21,7 +21,6 @@ import (
 const endingPrefix, endedPrefix = "ending-", "ended-"
 
 // singlesPrefix starts the id of a control that groups one day's single entries, and the ids of its inbox entries.
-// v0.7.0 does not group them, and would keep closing an inbox entry whose id has the usual form.
 const singlesPrefix = "singles_"
 
 func entryID(prefix, controlID string) string {
@@ -86,7 +85,6 @@ func (r *round) addEntries(entries []*apiv1.InboxEntry) {
 		case e.Ending == nil || e.Ending.IsObsolete:
 		case strings.HasPrefix(e.Id, singlesPrefix):
 			r.control(singlesPrefix + id)
-		case listname.IsSingle(e.Ending.Name): // a sibling with v0.7.0 made it, and would open it again
 		default:
 			r.control(id)
 		}

@@ -3,14 +3,12 @@ package endings
 import (
 	"bytes"
 	"fmt"
-	"strings"
 	"testing"
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/internal/format/listname"
-	"github.com/risknet/risknet/node/inbox"
 )
 
 type singleEntries struct{ parts []Part }
@@ -43,24 +41,15 @@ func TestSingleEntriesOfOneDayShareATask(t *testing.T) {
 	n.after(6*day, "ended 1, ended 3")
 }
 
-// Each release would otherwise close the other's tasks, and open its own again.
-func TestTasksOfSingleEntriesDoNotCollideWithThoseOfTheLastRelease(t *testing.T) {
+// Releases up to v0.7.0 stored one task for each single entry.
+func TestTaskOfAGroupReplacesTheStoredTaskOfASingleEntry(t *testing.T) {
 	n, entries := newTestNode(t), &singleEntries{}
 	n.lists = entries
 	part := entries.add(n.now, "")
 	entries.add(n.now, "")
 	n.after(25*day, "ending 2")
-	tasks, _ := n.box.After(0, inbox.MaxEntries, nil)
-	_, control, _ := strings.Cut(tasks[0].Id, "-")
-	n.must(n.box.Put(endingPrefix+control, func(e *apiv1.InboxEntry) bool { // as v0.7.0 does for an unknown control
-		closeEntry(e)
-		return false
-	}))
-	if task := n.box.Get(tasks[0].Id); task.State != inbox.StateNew {
-		t.Errorf("the task is %s", task.State)
-	}
 	n.must(n.box.Put(endingPrefix+part.ControlID, func(e *apiv1.InboxEntry) bool {
 		return (&round{Keeper: n.Keeper}).updateEnding(e, []Part{part})
 	}))
-	n.after(time.Minute, "ending 1, ending 2")
+	n.after(time.Minute, "ending 2")
 }

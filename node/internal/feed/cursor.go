@@ -11,8 +11,7 @@ import (
 
 // cursor is a reader's place in each log. Readers store its text, so the form must stay readable: base64url of
 // the four fields of each recordlog.Cursor in 8 bytes each, and a CRC-32 of the node's name and those bytes. All
-// numbers are big-endian. The fields of a backfill follow those of the logs only while it lasts, because releases up
-// to v0.6.0 refuse them.
+// numbers are big-endian. The fields of a backfill follow those of the logs only while it lasts.
 type cursor struct {
 	logs     [len(logNames)]recordlog.Cursor
 	backfill backfill

@@ -45,8 +45,8 @@ const (
 
 // sibling is what this process has learned from another node of the institution.
 type sibling struct {
-	answer    *apiv1.MeetSiblingResponse // nil if the sibling runs v0.3.0 or before
-	hasCopied bool                       // all copied kinds were fetched from it
+	answer    *apiv1.MeetSiblingResponse
+	hasCopied bool // all copied kinds were fetched from it
 }
 
 // addContact keeps the later contact of each generation.
@@ -127,7 +127,7 @@ func (k *Keeper) MeetSiblings(ctx context.Context) {
 	calls.Wait()
 }
 
-// meet returns the sibling's answer, which is nil if it runs v0.3.0 or before.
+// meet calls a sibling, and records its answer.
 func (k *Keeper) meet(ctx context.Context, node *risk.NodeRecord) (*apiv1.MeetSiblingResponse, error) {
 	conn, err := k.Dial(node)
 	if err != nil {
@@ -136,7 +136,7 @@ func (k *Keeper) meet(ctx context.Context, node *risk.NodeRecord) (*apiv1.MeetSi
 	req := &apiv1.MeetSiblingRequest{}
 	k.update(func(s *state) { req.Generation, req.PausesEscrows = s.Generation, s.Incident.pausesEscrows() })
 	answer, err := apiv1.NewOwnDataNodesClient(conn).MeetSibling(ctx, req)
-	if ignoreOlderRelease(err) != nil {
+	if err != nil {
 		return nil, err
 	}
 	k.mu.Lock()
@@ -145,17 +145,8 @@ func (k *Keeper) meet(ctx context.Context, node *risk.NodeRecord) (*apiv1.MeetSi
 		k.siblings[node.Node] = &sibling{}
 	}
 	k.siblings[node.Node].answer = answer
-	if answer != nil {
-		k.recordContact(node.Name, answer.Generation, answer.PausesEscrows)
-	}
+	k.recordContact(node.Name, answer.Generation, answer.PausesEscrows)
 	return answer, nil
-}
-
-func ignoreOlderRelease(err error) error {
-	if status.Code(err) == codes.Unimplemented {
-		return nil
-	}
-	return err
 }
 
 // registerContacts puts the contacts into backups. Otherwise a restored node would not know what it

@@ -142,7 +142,7 @@ func (k *Keeper) copyControls(ctx context.Context, from *risk.NodeRecord) offer 
 		return offerNothing
 	}
 	for _, step := range k.OwnData.ControlSteps() {
-		if ignoreOlderRelease(siblings.Copy(ctx, k.Env, step, from)) != nil {
+		if siblings.Copy(ctx, k.Env, step, from) != nil {
 			return offerNothing
 		}
 	}

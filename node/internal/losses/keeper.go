@@ -305,8 +305,8 @@ func (k *Keeper) recordFiles() {
 	}
 }
 
-// RecordEarlierServer records that another node has called this one by an earlier Raft server. Nodes of
-// v0.3.0 and before give no other sign that they have seen this node.
+// RecordEarlierServer records that another node has called this one by an earlier Raft server. This reveals
+// a loss even before the node is ready to ask the others.
 func (k *Keeper) RecordEarlierServer(server string) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -328,7 +328,7 @@ func (k *Keeper) decide(ctx context.Context, nodes []*risk.NodeRecord) {
 	defer cancel()
 	answers, errs := env.CallEach(k.Env, nodes, func(conn grpc.ClientConnInterface) (string, error) {
 		answer, err := apiv1.NewOwnDataNodesClient(conn).GetFirstServer(ctx, &apiv1.GetFirstServerRequest{})
-		return answer.GetServer(), ignoreOlderRelease(err)
+		return answer.GetServer(), err
 	})
 	isEarlier := func(server string) bool { return server != "" && !slices.Contains(ownServers, server) }
 	k.update(func(s *state) {

@@ -146,7 +146,7 @@ func (k *Keeper) knownUntil(generation string) (untilMs int64) {
 	}
 	contacts := k.state.contactMessages()
 	for _, s := range k.siblings {
-		if s.answer == nil || s.answer.Generation == generation { // an older release keeps no contacts
+		if s.answer.Generation == generation {
 			return math.MaxInt64
 		}
 		contacts = append(contacts, s.answer.Contacts...)
@@ -218,7 +218,7 @@ func (k *Keeper) fetchFrom(ctx context.Context, node *risk.NodeRecord) {
 	ctx, cancel := context.WithTimeout(ctx, copyTimeout)
 	defer cancel()
 	for _, step := range k.OwnData.CopySteps() {
-		if err := step.Run(ctx, node); ignoreOlderRelease(err) != nil {
+		if err := step.Run(ctx, node); err != nil {
 			k.Log.Debug("cannot fetch lost data from a sibling yet", "node", node.Name, "error", err)
 			return
 		}
@@ -227,7 +227,7 @@ func (k *Keeper) fetchFrom(ctx context.Context, node *risk.NodeRecord) {
 		from.hasCopied = true
 		i, last := s.Incident, earlierContact(from.answer.GetContacts(), k.Config.Name, s.Generation)
 		i.CopiedUntilMs = max(i.CopiedUntilMs, last.GetAtMs())
-		i.IsGivenBack = i.IsGivenBack || i.IsIntact || from.answer == nil || last.GetHasRunSince()
+		i.IsGivenBack = i.IsGivenBack || i.IsIntact || last.GetHasRunSince()
 	})
 	k.lastMeet = time.Time{} // tell the siblings if the pause has ended
 }

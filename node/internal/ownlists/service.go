@@ -132,10 +132,8 @@ func (k *Keeper) ImportOwnList(stream grpc.ClientStreamingServer[apiv1.OwnListPa
 	list := u.list
 	list.Id, list.AtMs = k.read().chooseID(list.Id), now
 	list.By, list.Parts = k.Caller(ctx).Name, uint32(len(u.parts))
-	if isNamed(list) {
-		if err := k.admitNamed(ctx, list); err != nil {
-			return err
-		}
+	if isNamed(list) && listname.InSource(list.Source) != nameOf(list) {
+		return rpcerror.Errorf(problem.Invalid, "source: must start with the list name, %s", list.Advice)
 	}
 	err := k.records.Change(func() ([]shared.Record, error) {
 		s := k.read()

@@ -21,6 +21,7 @@ func (k *Keeper) GetOwnRules(ctx context.Context, req *apiv1.GetOwnRulesRequest)
 	k.records.Refresh(ctx)
 	if k.Caller(ctx).Role == identity.RoleNode { // a sibling only asks which publication runs here
 		running := &apiv1.OwnPublication{Id: k.current.Load().running.Id}
+		// Without SupportsBrakeSettings, a v0.9.0 sibling refuses named lists and some own rules.
 		return &apiv1.OwnRulesStatus{History: []*apiv1.OwnPublication{running}, SupportsBrakeSettings: true}, nil
 	}
 	return k.status(req.Set)
@@ -53,7 +54,7 @@ func (k *Keeper) ChangeOwnRules(ctx context.Context, req *apiv1.ChangeOwnRulesRe
 	if err := wire.KnownFieldsOnly(req, call); err != nil {
 		return nil, rpcerror.From(err, problem.Invalid)
 	}
-	program, err := k.validateNewSet(ctx, call)
+	program, err := validateNewSet(call)
 	if err != nil {
 		return nil, err
 	}
@@ -80,7 +81,7 @@ func (k *Keeper) ChangeOwnRules(ctx context.Context, req *apiv1.ChangeOwnRulesRe
 const allPayments = 1_000_000
 
 // validateNewSet returns the program that a call publishes, or nil for another change.
-func (k *Keeper) validateNewSet(ctx context.Context, call *apiv1.OwnRulesCall) (*rules.Program, error) {
+func validateNewSet(call *apiv1.OwnRulesCall) (*rules.Program, error) {
 	if call.MayStop > allPayments || call.MayStop != 0 && call.GetSource() == nil {
 		return nil, rpcerror.Errorf(problem.Invalid, "may_stop: requires source, and must be at most %d (parts per million)", allPayments)
 	}
@@ -92,9 +93,7 @@ func (k *Keeper) validateNewSet(ctx context.Context, call *apiv1.OwnRulesCall) (
 		if err != nil {
 			return nil, rpcerror.Errorf(problem.Invalid, "rules: %w", err)
 		}
-		return program, k.requireCapableSiblings(ctx, featureAfterV040(program, call.MayStop))
-	case *apiv1.OwnRulesCall_RollBackTo:
-		return nil, k.requireSiblingsForRollback(ctx, call.GetRollBackTo())
+		return program, nil
 	}
 	return nil, nil
 }

@@ -53,7 +53,7 @@ func Run(ctx context.Context, e *env.Env, steps ...*owndata.CopyStep) {
 				copies.Go(func() {
 					defer busy.Delete(pair)
 					err := runStep(ctx, e, copyTimeout, step, sibling)
-					if IsNoAnswer(err) || status.Code(err) == codes.Unimplemented { // down, or an older release
+					if IsNoAnswer(err) {
 						return
 					}
 					if last, _ := warnings.Swap(pair, fmt.Sprint(err)); err != nil && last != err.Error() {
@@ -68,15 +68,6 @@ func Run(ctx context.Context, e *env.Env, steps ...*owndata.CopyStep) {
 			}
 		}
 	}
-}
-
-// StartIfNoNode starts [Run] for a feature that is used without a node. A node runs all steps itself.
-func StartIfNoNode(ctx context.Context, e *env.Env, step *owndata.CopyStep) (wait func()) {
-	var loop sync.WaitGroup
-	if e.OwnData == nil {
-		loop.Go(func() { Run(ctx, e, step) })
-	}
-	return loop.Wait
 }
 
 // Refresh runs a step now, so that a user sees the same data at every node. It waits up to timeout,
@@ -105,7 +96,7 @@ func runStep(ctx context.Context, e *env.Env, limit time.Duration, step *owndata
 func Copy(ctx context.Context, e *env.Env, step *owndata.CopyStep, from *risk.NodeRecord) error {
 	startedAt := e.Now()
 	err := step.Run(ctx, from)
-	if err == nil || status.Code(err) == codes.Unimplemented { // an older release has nothing of this kind
+	if err == nil {
 		e.OwnData.RecordCopy(step, from.Node, startedAt)
 	}
 	return err

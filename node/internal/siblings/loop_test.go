@@ -107,9 +107,8 @@ func TestCopyThatHasWaitedForALinkIsNotFollowedByAPause(t *testing.T) {
 
 func TestOnlyAFailureIsLoggedAndOnlyOnce(t *testing.T) {
 	for err, want := range map[error]int{
-		errors.New("the disk is full"):                  2,
-		status.Error(codes.Unavailable, "down"):         0,
-		status.Error(codes.Unimplemented, "an old one"): 0,
+		errors.New("the disk is full"):          2,
+		status.Error(codes.Unavailable, "down"): 0,
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			var log bytes.Buffer

@@ -59,11 +59,6 @@ func (s Service) confirmCopy(ctx context.Context, sibling *risk.NodeRecord) erro
 		return err
 	}
 	_, err = apiv1.NewSiblingsClient(conn).CopyNow(ctx, &apiv1.CopyNowRequest{Node: s.Env.ID.String()})
-	if status.Code(err) == codes.Unimplemented {
-		// A node of v0.3.0 cannot confirm. It has answered, so give it the time for one round of its own.
-		env.Pause(ctx, Interval+retryDelay)
-		return ctx.Err()
-	}
 	if err != nil {
 		return err
 	}

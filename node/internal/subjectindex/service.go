@@ -145,7 +145,7 @@ func (a *allNodes) Find(ctx context.Context, req *apiv1.FindAnswersRequest) (*ap
 	})
 	for i, response := range responses {
 		switch code := status.Code(errs[i]); {
-		case code == codes.Unimplemented || code == codes.FailedPrecondition || code == codes.PermissionDenied:
+		case code == codes.FailedPrecondition || code == codes.PermissionDenied:
 			return nil, errNoIndex
 		case code != codes.OK || len(response.Found) != len(req.Subjects):
 			a.unreachable = append(a.unreachable, siblings[i].Name)
