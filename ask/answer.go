@@ -99,8 +99,7 @@ type Reason struct {
 }
 
 // Appeal explains how to appeal a listing, in English and Chinese. Custom text from the reporting
-// institution is not translated, so the English and Chinese fields then hold the same text. Older
-// nodes leave the Chinese fields empty.
+// institution is not translated, so the English and Chinese fields then hold the same text.
 type Appeal struct {
 	Steps   string `json:"how"`
 	Papers  string `json:"papers"` // the documents to submit

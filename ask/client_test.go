@@ -37,7 +37,7 @@ func TestCheckSendsDocumentedJSON(t *testing.T) {
 }
 
 // The field Appeal holds the instructions for appealing a blacklist entry. A reason that comes from a
-// rule has none. Older nodes omit the Chinese fields.
+// rule has none.
 func TestCheckDecodesAppeal(t *testing.T) {
 	runWithNodes(t, 1, func(t *testing.T, network *testNetwork) {
 		c := network.newClient(network.newConfig())

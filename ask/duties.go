@@ -22,7 +22,7 @@ func (r Result) Duties(limitCap int64) Duties {
 	d := Duties{Deny: action == Deny, Verify: action == StepUp}
 	if r.Settlement != "" {
 		d.Settlement = knownOr(r.Settlement, DelaySettlement)
-	} else if action == DelaySettlement || action == HoldFunds { // older nodes send no settlement
+	} else if action == DelaySettlement || action == HoldFunds { // a fallback has no settlement
 		d.Settlement = action
 	}
 	if action == Allow || action == Observe || action == Deny {

@@ -41,8 +41,7 @@ type Payment struct {
 	Phase string `json:"phase,omitempty"`
 	// Purpose is transaction_screening (the default), onboarding, aml or investigation.
 	Purpose string `json:"purpose,omitempty"`
-	// Refund says that the merchant pays the amount back. The phase is then "post". A node of
-	// v0.4.0 refuses a refund.
+	// Refund says that the merchant pays the amount back. The phase is then "post".
 	Refund bool `json:"refund,omitempty"`
 
 	// Subjects are all known identifiers of the payer and the payee.

@@ -300,12 +300,3 @@ func validateCurrencySymbol(amount, currency string) error {
 	}
 	return nil
 }
-
-// ValidateTitleCurrency returns an error if an amount column's title specifies a different currency.
-func ValidateTitleCurrency(title, currency string) error {
-	if codes := listfile.FindCurrencies(title); len(codes) > 0 && !slices.Contains(codes, currency) {
-		return problem.Errorf("currency: the currency is %s, but the column title %q indicates %s; specify the correct currency",
-			currency, title, strings.Join(codes, ", "))
-	}
-	return nil
-}

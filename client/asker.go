@@ -695,7 +695,7 @@ type exceptionApplier struct {
 func (a *exceptionApplier) apply(answer *apiv1.CheckResponse, institution string) error {
 	defer mergeReasonsByCase(answer)
 	if answer.OtherInstitution == nil {
-		answer.OtherInstitution = &apiv1.OtherInstitution{Name: institution} // first-release nodes leave it unset
+		answer.OtherInstitution = &apiv1.OtherInstitution{Name: institution} // a node leaves it unset for its guests
 	}
 	exceptions := a.exceptions
 	if exceptions == nil {
@@ -787,8 +787,8 @@ func (e *ownException) reason(subject int32) *apiv1.Reason {
 }
 
 // hasCurrentListing reports whether the exception's listing appears in OtherInstitution.Standing,
-// which holds the current listings. Nodes running the first release set neither Standing nor
-// OnError, so for those nodes it searches the answer's reasons instead.
+// which holds the current listings. A node sends its guests neither Standing nor
+// OnError, so in that case it searches the answer's reasons instead.
 func (e *ownException) hasCurrentListing(answer *apiv1.CheckResponse, lookup *risk.TokenLookup, subject int32) bool {
 	if answer.OtherInstitution.OnError == "" {
 		return slices.ContainsFunc(answer.Reasons, func(r *apiv1.Reason) bool {

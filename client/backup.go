@@ -5,9 +5,6 @@ import (
 	"errors"
 	"io"
 
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
-
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
@@ -47,17 +44,13 @@ func (c *Client) ConfirmBackup(ctx context.Context, size uint64, root []byte) er
 		return err
 	}
 	_, err = apiv1.NewClusterClient(conn).ConfirmBackup(ctx, &apiv1.ConfirmBackupRequest{Size: size, Root: root})
-	if status.Code(err) == codes.Unimplemented {
-		return nil // older releases do not have this metric
-	}
 	if err != nil {
 		return wrapCallError(c.Endpoint(), err)
 	}
 	return nil
 }
 
-// BackupOwnData calls receive with each part of the own data of the profile's node. If the node runs v0.3.0
-// or before, it returns [errors.ErrUnsupported].
+// BackupOwnData calls receive with each part of the own data of the profile's node.
 func (c *Client) BackupOwnData(
 	ctx context.Context, req *apiv1.BackupOwnDataRequest, receive func(*apiv1.OwnDataPart) error,
 ) error {
@@ -77,11 +70,8 @@ func (c *Client) BackupOwnData(
 			return err
 		}
 	}
-	switch {
-	case errors.Is(err, io.EOF):
+	if errors.Is(err, io.EOF) {
 		return nil
-	case status.Code(err) == codes.Unimplemented:
-		return errors.ErrUnsupported
 	}
 	return wrapCallError(c.Endpoint(), err)
 }

@@ -57,7 +57,7 @@ func TestAQuestionIsEncodedAsTheGeneratedCodeDoes(t *testing.T) {
 		t.Errorf("the subjects are %v", s)
 	}
 	if _, in := client.Encode(merchants, keys); in.Subjects[0].Acquirer != "" {
-		t.Error("older nodes get a field that they do not know")
+		t.Error("the acquirer is sent, although the protocol lacks it")
 	}
 	for _, q := range []*client.Question{full, damaged, deviceQuestion(t, "bad"), {Payment: &apiv1.Payment{}}, {Payment: &apiv1.Payment{Amount: 1}}} {
 		got, in := client.Encode(q, keys)

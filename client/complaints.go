@@ -212,23 +212,20 @@ type Sealer struct {
 
 // SealingNode is the part of [Client] that provides public encryption keys.
 type SealingNode interface {
+	ComplaintRefusals(ctx context.Context, listings ...risk.ListingID) ([]string, error)
+	Institutions(ctx context.Context) ([]*apiv1.Institution, error)
 	SealingKeys(ctx context.Context, listings ...risk.ListingID) (keys map[string][]byte, reporters []string, err error)
 	Network(ctx context.Context) (*apiv1.NetworkResponse, error)
 	Profile() *Profile
 }
 
-// refusalPredictor is the part of [Client] that predicts whether complaints would be refused.
-type refusalPredictor interface {
-	ComplaintRefusals(ctx context.Context, listings ...risk.ListingID) ([]string, error)
-}
-
-var _ refusalPredictor = (*Client)(nil)
+var errReporterCount = problem.Errorf("endpoint: the node did not return a reporter for each listing; use the same version for client and node")
 
 // NewSealer fetches the sealing keys, and the reporters of the given listings.
 func NewSealer(ctx context.Context, node SealingNode, listings ...risk.ListingID) (*Sealer, error) {
 	keys, reporters, err := node.SealingKeys(ctx, listings...)
 	if err == nil && len(reporters) != len(listings) {
-		err = problem.Errorf("endpoint: the node does not support complaints; update the node")
+		err = errReporterCount
 	}
 	if err != nil {
 		return nil, err
@@ -244,19 +241,17 @@ func NewSealer(ctx context.Context, node SealingNode, listings ...risk.ListingID
 		Refusals:  make([]string, len(listings)),
 		keys:      keys,
 	}
-	if registry, ok := node.(institutionsNode); ok {
-		institutions, err := registry.Institutions(ctx)
-		if err != nil {
-			return nil, err
-		}
-		s.Auditors = complaintAuditors(institutions, keys)
+	institutions, err := node.Institutions(ctx)
+	if err != nil {
+		return nil, err
 	}
-	if predictor, ok := node.(refusalPredictor); ok && len(listings) > 0 {
-		refusals, err := predictor.ComplaintRefusals(ctx, listings...)
+	s.Auditors = complaintAuditors(institutions, keys)
+	if len(listings) > 0 {
+		refusals, err := node.ComplaintRefusals(ctx, listings...)
 		if err != nil {
 			return nil, err
 		}
-		copy(s.Refusals, refusals) // an older node returns none
+		copy(s.Refusals, refusals)
 	}
 	return s, nil
 }
@@ -440,13 +435,6 @@ func HandleForwardedRequests(
 // three are reserved for the hub, the institution that reported the listing, and the institution
 // that filed the complaint.
 const MaxComplaintAuditors = MaxReaders - 3
-
-// institutionsNode is the part of [Client] that lists the network's institutions.
-type institutionsNode interface {
-	Institutions(ctx context.Context) ([]*apiv1.Institution, error)
-}
-
-var _ institutionsNode = (*Client)(nil)
 
 // complaintAuditors returns the IDs of the auditors that have gone live and have an encryption key.
 // If there are too many, those admitted first are chosen, so that the hub cannot displace an

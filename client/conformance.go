@@ -145,15 +145,12 @@ func ProveConformance(text, network []byte, node string, now time.Time) (risk.Ha
 	return sha256.Sum256(text), nil
 }
 
-// RunConformance runs all vectors at one node. It never switches to another node, whose answers would prove nothing
-// about this one.
-func RunConformance(ctx context.Context, c *Client) (*Conformance, error) {
-	return RunConformanceOf(ctx, c, "")
-}
-
-// RunConformanceOf is like [RunConformance], but reporter identifies the institution that owns the node. An empty
-// reporter means the profile's own institution. Until the institution is live, payment systems must not act on the
-// node's answers, so the node must set Unenforced in each of them.
+// RunConformanceOf runs all vectors at one node. It never switches to another node, whose answers would prove
+// nothing about this one.
+//
+// reporter identifies the institution that owns the node. An empty reporter means the profile's own institution.
+// Until the institution is live, payment systems must not act on the node's answers, so the node must set
+// Unenforced in each of them.
 func RunConformanceOf(ctx context.Context, c *Client, reporter string) (*Conformance, error) {
 	c.pinned = true
 	set, err := loadConformanceSet()

@@ -14,7 +14,7 @@ import (
 func TestNonconformingNodeFails(t *testing.T) {
 	p := newPKI(t)
 	n := p.startNode(t, nil)
-	report, err := client.RunConformance(t.Context(), dialNode(t, p, n.address, ""))
+	report, err := client.RunConformanceOf(t.Context(), dialNode(t, p, n.address, ""), "")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -50,7 +50,7 @@ func TestNoOtherNodeAnswersForTheApplicants(t *testing.T) {
 		}
 		return nil
 	})
-	if _, err := client.RunConformance(ctx, dialNode(t, p, n.address, "")); err == nil {
+	if _, err := client.RunConformanceOf(ctx, dialNode(t, p, n.address, ""), ""); err == nil {
 		t.Error("a cancelled run returned no error")
 	}
 	n.mu.Lock()

@@ -28,10 +28,9 @@ import (
 
 // Decision returns the stored record of an earlier check.
 func (c *Client) Decision(ctx context.Context, id string) (*apiv1.Decision, error) {
-	out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.Decision, error) {
+	return query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.Decision, error) {
 		return apiv1.NewDecisionsClient(conn).GetDecision(ctx, &apiv1.GetDecisionRequest{Id: id})
 	})
-	return out, rewordOldNodeError(err)
 }
 
 var errLookUp = problem.Invalid.Errorf("id: this decision is for a look-up, not a payment; search for the payment by its transaction id")
@@ -51,11 +50,11 @@ func (c *Client) Decisions(
 	fetch := func(after string) (*apiv1.ListDecisionsResponse, error) {
 		request.After = after
 		return query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.ListDecisionsResponse, error) {
-			return listDecisions(ctx, apiv1.NewDecisionsClient(conn), request)
+			return apiv1.NewDecisionsClient(conn).ListDecisions(ctx, request)
 		})
 	}
 	var searchedFrom int64
-	next, err = loop.Pages(filter.After, fetch, func(page *apiv1.ListDecisionsResponse) (bool, error) {
+	return loop.Pages(filter.After, fetch, func(page *apiv1.ListDecisionsResponse) (bool, error) {
 		searchedFrom = max(searchedFrom, page.SearchedFromMs)
 		page.SearchedFromMs = searchedFrom
 		if err := visit(page); err != nil {
@@ -63,21 +62,6 @@ func (c *Client) Decisions(
 		}
 		return reduceLimit(&request.Limit, len(page.Decisions)), nil
 	})
-	if err != nil {
-		return next, rewordOldNodeError(err)
-	}
-	return next, nil
-}
-
-// listDecisions asks again if an older node refuses the request.
-func listDecisions(ctx context.Context, node apiv1.DecisionsClient, request *apiv1.ListDecisionsRequest) (*apiv1.ListDecisionsResponse, error) {
-	page, err := node.ListDecisions(ctx, request)
-	if status.Code(err) == codes.InvalidArgument {
-		if older := stored.ForOlderNode(request); older != nil {
-			return node.ListDecisions(ctx, older)
-		}
-	}
-	return page, err
 }
 
 // Activity adds up the institution's newest payments of a subject. The error wraps [errors.ErrUnsupported] if its
@@ -86,7 +70,7 @@ func (c *Client) Activity(ctx context.Context, request *apiv1.GetActivityRequest
 	activity, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.SubjectActivity, error) {
 		return apiv1.NewActivityClient(conn).GetActivity(ctx, request)
 	})
-	if code := status.Code(err); code == codes.Unimplemented || code == codes.FailedPrecondition || code == codes.PermissionDenied {
+	if code := status.Code(err); code == codes.FailedPrecondition || code == codes.PermissionDenied {
 		return nil, errors.Join(err, errors.ErrUnsupported)
 	}
 	return activity, err
@@ -123,21 +107,6 @@ func (c *Client) hashSubject(ctx context.Context, field, value string) (*apiv1.S
 		out.Tokens = append(out.Tokens, &apiv1.AskedToken{Epoch: uint32(lookup.Epoch), Token: lookup.Token[:]})
 	}
 	return out, nil
-}
-
-// rewordOldNodeError rewords errors from older nodes, which either do not store decisions or do
-// not support every request field.
-func rewordOldNodeError(err error) error {
-	callErr, ok := errors.AsType[*CallError](err)
-	switch {
-	case ok && callErr.Status.Code() == codes.Unimplemented:
-		return problem.Errorf("endpoint: the node at %s runs an older release and does not store decisions; %s",
-			callErr.Address, updateOrAskAnother)
-	case ok && hasUnknownFields(callErr):
-		return problem.Errorf("endpoint: the node at %s runs an older release and does not support all fields of this request; %s",
-			callErr.Address, updateOrAskAnother)
-	}
-	return err
 }
 
 // AmountText formats an amount given in minor units, for example as "12.50 CNY".
@@ -203,7 +172,7 @@ func (c *Client) ReportOutcomes(
 				len(response.Results), len(batch))
 		}
 		if err != nil {
-			return results, rewordOldNodeError(err)
+			return results, err
 		}
 		for i, r := range response.Results {
 			if r.Error != "" && dropReasons[i] != "" {

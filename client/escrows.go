@@ -2,15 +2,12 @@ package client
 
 import (
 	"context"
-	"errors"
 	"time"
 
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
 	"google.golang.org/protobuf/proto"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/loop"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/token"
@@ -19,21 +16,16 @@ import (
 // In an escrow, an acquirer withholds a merchant's money for each purchase order until the goods
 // are delivered. All calls in this file are safe to retry.
 
-// callEscrows calls a method of the Escrows service. If the node is too old to support escrows,
-// the error tells the user to update it.
+// callEscrows calls a method of the Escrows service.
 func callEscrows[In, Out any](
 	ctx context.Context,
 	c *Client,
 	method func(apiv1.EscrowsClient, context.Context, In, ...grpc.CallOption) (Out, error),
 	in In,
 ) (Out, error) {
-	out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (Out, error) {
+	return query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (Out, error) {
 		return method(apiv1.NewEscrowsClient(conn), ctx, in)
 	})
-	if callErr, ok := errors.AsType[*CallError](err); ok && callErr.Status.Code() == codes.Unimplemented {
-		err = problem.Errorf("endpoint: the node does not support escrows; update it, or use another of your nodes")
-	}
-	return out, err
 }
 
 // withMerchantTokens invokes call with the tokens (keyed hashes) of a merchant, so that the

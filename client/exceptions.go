@@ -10,9 +10,7 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/metadata"
-	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
@@ -82,18 +80,6 @@ func WithPerson(ctx context.Context, name string) context.Context {
 	return metadata.AppendToOutgoingContext(ctx, apiv1.PersonHeader, name)
 }
 
-// overrideBatch leaves out the origins of exceptions that were read from a node, because old nodes refuse them.
-func overrideBatch(list []*apiv1.Override) *apiv1.OverrideBatch {
-	batch := &apiv1.OverrideBatch{Overrides: slices.Clone(list)}
-	for i, o := range list {
-		if o.GetOrigin() != nil {
-			batch.Overrides[i] = proto.CloneOf(o)
-			batch.Overrides[i].Origin = nil
-		}
-	}
-	return batch
-}
-
 // PutOverride sets an exception on the node. It replaces the identifier's earlier exception, even if that was made
 // under another code of the same institution. If an account's number is a UnionPay card number, the card gets
 // the exception too, unless it has a different one.
@@ -157,7 +143,6 @@ func (c *Client) removeOverride(ctx context.Context, kind risk.Kind, raw string)
 }
 
 // EndOverride is like [Client.RemoveOverride], but also reports whether an exception was in force.
-// First-release nodes cannot report this, so with such a node ended is always true.
 func (c *Client) EndOverride(
 	ctx context.Context, kind risk.Kind, raw string,
 ) (remaining []*apiv1.Override, ended bool, err error) {
@@ -179,18 +164,11 @@ func (c *Client) EndOverride(
 	out, err := changeExceptions(ctx, c, true, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.OverrideBatchResponse, error) {
 		return apiv1.NewOverridesClient(conn).RemoveOverrides(ctx, in)
 	})
-	isOldNode := isOldNodeError(err)
-	if err != nil && !isOldNode {
+	if err != nil {
 		return nil, false, err
 	}
 	remaining, err = c.removeOverride(ctx, kind, raw)
-	return remaining, isOldNode || out.GetChanged() > 0, err
-}
-
-// isOldNodeError reports whether err has a code that first-release nodes return for unknown methods.
-func isOldNodeError(err error) bool {
-	code := status.Code(err)
-	return code == codes.Unimplemented || code == codes.PermissionDenied
+	return remaining, out.GetChanged() > 0, err
 }
 
 // Overrides lists the node's exceptions.
@@ -199,21 +177,13 @@ func (c *Client) Overrides(ctx context.Context) ([]*apiv1.Override, error) {
 	err := c.Ask(ctx, func(ctx context.Context, conn grpc.ClientConnInterface) error {
 		list = nil
 		stream, err := apiv1.NewOverridesClient(conn).ExportOverrides(ctx, &apiv1.OverridesRequest{})
-		if err == nil {
-			err = loop.Receive(stream, func(batch *apiv1.OverridesResponse) error {
-				list = append(list, batch.Overrides...)
-				return nil
-			})
+		if err != nil {
+			return err
 		}
-		if err == nil {
+		return loop.Receive(stream, func(batch *apiv1.OverridesResponse) error {
+			list = append(list, batch.Overrides...)
 			return nil
-		}
-		if list == nil && isOldNodeError(err) { // fall back for first-release nodes
-			out, listErr := apiv1.NewOverridesClient(conn).ListOverrides(ctx, &apiv1.OverridesRequest{})
-			list = out.GetOverrides()
-			err = listErr
-		}
-		return err
+		})
 	})
 	return list, err
 }
@@ -293,7 +263,7 @@ func (c *Client) OverridesWithoutListing(
 // [Client.RemoveOverrides], it sends list unchanged, in a single request.
 func (c *Client) EndOverrides(ctx context.Context, list []*apiv1.Override) (ended int, err error) {
 	out, err := changeExceptions(ctx, c, true, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.OverrideBatchResponse, error) {
-		return apiv1.NewOverridesClient(conn).RemoveOverrides(ctx, overrideBatch(list))
+		return apiv1.NewOverridesClient(conn).RemoveOverrides(ctx, &apiv1.OverrideBatch{Overrides: list})
 	})
 	return int(out.GetChanged()), err
 }
@@ -309,7 +279,7 @@ func (c *Client) PutOverrides(ctx context.Context, list []*apiv1.Override) (chan
 		batch := list[:min(len(list), maxExceptionBatch)]
 		list = list[len(batch):]
 		out, putErr := changeExceptions(ctx, c, areBlocks(batch), func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.OverrideBatchResponse, error) {
-			return apiv1.NewOverridesClient(conn).PutOverrides(ctx, overrideBatch(batch))
+			return apiv1.NewOverridesClient(conn).PutOverrides(ctx, &apiv1.OverrideBatch{Overrides: batch})
 		})
 		if changed += int(out.GetChanged()); putErr != nil || len(list) == 0 {
 			return changed, putErr
@@ -618,9 +588,7 @@ func (c *Client) copyExceptions(ctx context.Context, old *ownExceptions) (*ownEx
 			return snapshot.addPart(part)
 		})
 	}
-	switch code := status.Code(err); {
-	case code == codes.Unimplemented || code == codes.PermissionDenied:
-		return c.listExceptions(ctx, conn)
+	switch {
 	case err != nil:
 		return nil, err
 	case snapshot == nil && old != nil:
@@ -661,25 +629,4 @@ func (e *ownException) parse(kind, advice string) (err error) {
 		e.advice, err = risk.ParseAdvice(advice)
 	}
 	return err
-}
-
-// listExceptions is the fallback for nodes of the first release, which return all their exceptions
-// in one message.
-func (c *Client) listExceptions(ctx context.Context, conn grpc.ClientConnInterface) (*ownExceptions, error) {
-	list, err := apiv1.NewOverridesClient(conn).ListOverrides(ctx, &apiv1.OverridesRequest{})
-	if err != nil {
-		return nil, err
-	}
-	x := &ownExceptions{}
-	for _, o := range list.Overrides {
-		e := &ownException{expiresMs: o.ExpiresAtMs, comment: o.Comment}
-		if err := e.parse(o.Kind, o.Advice); err != nil {
-			return nil, err
-		}
-		for _, t := range o.Tokens {
-			x.add(e, t.Token)
-		}
-	}
-	x.sortTokens()
-	return x, nil
 }

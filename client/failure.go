@@ -12,7 +12,6 @@ import (
 	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/problem/rpcerror"
@@ -129,8 +128,8 @@ func (e *RefusedError) Error() string {
 	return fmt.Sprintf("%s: %s: %s", r.Result, r.Field, r.Text)
 }
 
-// Chinese returns the Chinese text of the refusal, or "" if the node that has ordered the command is
-// of an earlier release. [RefusalInChinese] then explains the kind of refusal.
+// Chinese returns the Chinese text of the refusal, or "" if the receipt has none.
+// [RefusalInChinese] then explains the kind of refusal.
 func (e *RefusedError) Chinese() string {
 	if e.Receipt.TextZh == "" {
 		return ""
@@ -245,12 +244,6 @@ func explainCode(code codes.Code) error {
 	return problem.Errorf("the node returned an error")
 }
 
-// Chinese messages for profile errors.
-const (
-	CertificateEndedInChinese = identity.CertificateEndedInChinese
-	OtherNetworkInChinese     = "该地址不是本网络的节点：请更正地址，或改用对应网络的配置文件（--profile）"
-)
-
 // IsInvalidRequest reports whether the node rejected the request as invalid, so that retrying is pointless.
 func (e *CallError) IsInvalidRequest() bool { return e.Status.Code() == codes.InvalidArgument }
 
@@ -294,4 +287,10 @@ func certificateErrorText(message string) string {
 		return text
 	}
 	return ""
+}
+
+// hasStaleScopes reports whether a node refused tokens that were made with outdated scopes. Nodes say so only
+// with these words.
+func hasStaleScopes(err error) bool {
+	return status.Code(err) == codes.FailedPrecondition && strings.Contains(err.Error(), "scopes_version: ")
 }

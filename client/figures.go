@@ -7,12 +7,10 @@ import (
 	"slices"
 
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client/sealed"
 	"github.com/risknet/risknet/figures"
-	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/loop"
 	"github.com/risknet/risknet/risk"
 )
@@ -20,6 +18,8 @@ import (
 // ClosedDaySource is the part of [Client] that fetches closed days for a monthly report. A closed day is
 // an institution's final, encrypted payment statistics for one day.
 type ClosedDaySource interface {
+	Network(ctx context.Context) (*apiv1.NetworkResponse, error)
+	DayCommitments(ctx context.Context, from, to string) (map[risk.Hash]bool, error)
 	KeptDays(ctx context.Context, from, to string, ownOnly bool) ([]*apiv1.ClosedDay, error)
 	Profile() *Profile
 }
@@ -28,8 +28,7 @@ type ClosedDaySource interface {
 // KeptDays fetches them.
 type FigureNode interface {
 	SealingNode
-	Institutions(ctx context.Context) ([]*apiv1.Institution, error)
-	KeptDays(ctx context.Context, from, to string, ownOnly bool) ([]*apiv1.ClosedDay, error)
+	ClosedDaySource
 	KeepDays(ctx context.Context, days []*apiv1.ClosedDay) error
 }
 
@@ -46,9 +45,6 @@ func (c *Client) KeptDays(ctx context.Context, from, to string, ownOnly bool) (d
 		days = append(days, page.Days...)
 		return true, nil
 	})
-	if callErr, ok := errors.AsType[*CallError](err); ok && callErr.Status.Code() == codes.Unimplemented {
-		return nil, problem.Errorf("endpoint: the node does not support closed days; update the node")
-	}
 	if err != nil {
 		return nil, err
 	}
@@ -89,11 +85,7 @@ func DecryptDays(
 // CommitDays writes the hashes of our closed days in a date range to the ledger, unless they are
 // already there. It returns how many it wrote. It requires protocol version 7.
 func CommitDays(ctx context.Context, node FigureNode, sender Sender, from, until string) (int, error) {
-	ledger, ok := node.(commitmentNode)
-	if !ok {
-		return 0, nil
-	}
-	committed, err := ledger.DayCommitments(ctx, from, until)
+	committed, err := node.DayCommitments(ctx, from, until)
 	if err != nil {
 		return 0, err
 	}

@@ -126,13 +126,6 @@ func TestFindReturnsCursorAfterCancel(t *testing.T) {
 	}
 }
 
-func TestOldNodeCannotFilterListings(t *testing.T) {
-	_, err := registryClient(t, apiv1.UnimplementedRegistryServer{}).Find(t.Context(), &apiv1.FindListingsRequest{Kind: "ip"}, nil)
-	if err == nil || !strings.Contains(err.Error(), "runs an older release and cannot filter listings; update it") {
-		t.Error(err)
-	}
-}
-
 // The ledger stores a commitment, which is a salted hash of an institution's name. An opening
 // reveals that name and the salt.
 func TestLoadOpenings(t *testing.T) {

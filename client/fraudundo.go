@@ -6,6 +6,8 @@ import (
 	"slices"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/sys/loop"
@@ -56,7 +58,7 @@ func (j *fraudJudge) findUndoneRaises(ctx context.Context, cases []*fraudCase) e
 			return nil
 		})
 	})
-	if err != nil && !isOldNodeError(err) {
+	if err != nil && status.Code(err) != codes.PermissionDenied { // not every caller may export listings
 		return fmt.Errorf("read the undone reports: %w", err)
 	}
 	return nil

@@ -17,8 +17,8 @@ type preview struct {
 	shrinkingCases map[string]bool // one listing of each case in which a report ends the omitted identifiers
 }
 
-// predictOutcomes is like countOutcomes, for a command that is not sent. If the comparison fails, as on an older
-// node, the dry run continues without figures.
+// predictOutcomes is like countOutcomes, for a command that is not sent. If the comparison fails, the dry run
+// continues without figures.
 func (run *importRun) predictOutcomes(command *pendingCommand) error {
 	result, _ := run.Comparer.CompareReports(run.ctx, &risk.Comparison{Reporter: run.Reporter, Items: command.items, Bodies: command.bodies})
 	run.mu.Lock()

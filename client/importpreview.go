@@ -11,6 +11,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client/mask"
@@ -49,7 +51,7 @@ type ImportForecast struct {
 
 var (
 	errHubCannotCompare = problem.Errorf("this comparison is only available to members, not to the hub")
-	errCannotCompare    = problem.Errorf("this node cannot compare a list with past payments; upgrade the node, or use one of your institution's nodes")
+	errCannotCompare    = problem.Errorf("this node cannot compare a list with past payments; use one of your institution's nodes")
 	errNoPaymentHistory = problem.Errorf("your nodes have recorded no payments yet")
 )
 
@@ -268,7 +270,7 @@ func (s *forecastSearch) sendBatch(ctx context.Context, batch *tokenBatch) error
 		req.Kind = batch.kind.String()
 	}
 	response, err := s.findPaid(ctx, req)
-	if isOldNodeError(err) {
+	if status.Code(err) == codes.PermissionDenied {
 		return errCannotCompare
 	}
 	if err != nil {
@@ -464,8 +466,7 @@ func (run *importRun) submit(command *pendingCommand, isLast bool) error {
 }
 
 // finishComparisons waits for the oldest comparisons until at most maxPending remain, and sends or
-// buffers their commands. If a comparison fails, for example on an older node, the rest of the file
-// is sent as reports.
+// buffers their commands. If a comparison fails, the rest of the file is sent as reports.
 func (run *importRun) finishComparisons(maxPending int) error {
 	for len(run.comparing) > maxPending {
 		command := run.comparing[0]
@@ -634,14 +635,8 @@ func (w *importBuffer) assignKeysToExtension(keys []listingKey, index int16) int
 	return index
 }
 
-// PreviewRows describes up to limit rows for a dry run, showing the recognised fields with personal
-// numbers masked. It does not consume the rows.
-func PreviewRows(rows *RowReader, limit int) (lines []string) {
-	return englishLines(PreviewRowTexts(rows, limit))
-}
-
-// PreviewRowTexts is like [PreviewRows], but its texts can also be shown in Chinese. Field names are
-// not translated, because users type them in column mappings.
+// PreviewRowTexts describes up to limit rows for a dry run, showing the recognised fields with personal
+// data masked. Field names are not translated, because users type them in column mappings.
 func PreviewRowTexts(rows *RowReader, limit int) (lines []i18n.Text) {
 	for _, row := range rows.Peek() {
 		if len(lines) == limit {

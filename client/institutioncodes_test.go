@@ -133,8 +133,12 @@ func TestImportReportsUnknownInstitutionCodes(t *testing.T) {
 	}
 	want := `merchant: no institution has the code "JIALAN" (2 records); see risknet institution code list; did you mean "JIALIAN"?
 merchant: the institution code "嘉联" is retired (1 record); use 48021000`
-	if lines := strings.Join(got.Unlisted.Lines(source.keys), "\n"); lines != want {
-		t.Errorf("got lines\n%s", lines)
+	var lines []string
+	for _, line := range got.Unlisted.LineTexts(source.keys) {
+		lines = append(lines, line.String())
+	}
+	if text := strings.Join(lines, "\n"); text != want {
+		t.Errorf("got lines\n%s", text)
 	}
 }
 

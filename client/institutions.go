@@ -129,10 +129,7 @@ type UnlistedCode struct {
 	Retired bool
 }
 
-// Lines describes the most frequent codes, one per line, followed by a count of the rest.
-func (u *UnlistedCodes) Lines(keys *Keyring) (lines []string) { return englishLines(u.LineTexts(keys)) }
-
-// LineTexts is like [UnlistedCodes.Lines], but its texts can also be shown in Chinese.
+// LineTexts describes the most frequent codes, one per line, followed by a count of the rest.
 func (u *UnlistedCodes) LineTexts(keys *Keyring) (lines []i18n.Text) {
 	const maxShown = 5
 	codes := slices.SortedFunc(maps.Keys(u.Records), func(a, b UnlistedCode) int {
@@ -162,9 +159,6 @@ func (u UnlistedCode) describe() i18n.Text {
 	}
 	return i18n.Textf("no institution has the code %q", u.Code)
 }
-
-// Suggestion returns a hint for the user: the replacement code, or else how to find a valid code.
-func (u UnlistedCode) Suggestion(codes *token.Codes) string { return u.suggest(codes).String() }
 
 func (u UnlistedCode) suggest(codes *token.Codes) i18n.Text {
 	if current := codes.Current(u.Kind, u.Code); current != "" {

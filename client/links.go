@@ -304,9 +304,9 @@ func (c *Client) WatchCreditCodes(
 	return questions, numbers, nil
 }
 
-// IsLinksServiceUnavailable reports whether a call to the Links service failed because the node is
-// too old or belongs to another institution. That service links merchants that are the same business.
+// IsLinksServiceUnavailable reports whether a call to the Links service failed because the node
+// belongs to another institution. That service links merchants that are the same business.
 func IsLinksServiceUnavailable(err error) bool {
 	callErr, ok := errors.AsType[*CallError](err)
-	return ok && (callErr.Status.Code() == codes.Unimplemented || callErr.Status.Code() == codes.PermissionDenied)
+	return ok && callErr.Status.Code() == codes.PermissionDenied
 }

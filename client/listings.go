@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
 	"google.golang.org/protobuf/proto"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
@@ -92,7 +91,7 @@ func (c *Client) LookupReporters(ctx context.Context, ids ...risk.ListingID) (re
 				return nil, err
 			}
 			if len(batchReporters) != len(batch) {
-				return nil, errors.ErrUnsupported // an older node does not return reporters
+				return nil, errReporterCount
 			}
 			unknownIndex = slices.Index(batchReporters, "")
 			if unknownIndex < 0 {
@@ -123,30 +122,12 @@ func (c *Client) Find(
 			return apiv1.NewRegistryClient(conn).FindListings(ctx, request)
 		})
 	}
-	next, err = loop.Pages(filter.After, fetch, func(page *apiv1.FindListingsResponse) (bool, error) {
-		// Older nodes ignore the filter by epoch (token key version), so apply it here too.
-		if request.Epoch != 0 {
-			page.Listings = slices.DeleteFunc(page.Listings, func(l *apiv1.Listing) bool { return l.Epoch != request.Epoch })
-		}
+	return loop.Pages(filter.After, fetch, func(page *apiv1.FindListingsResponse) (bool, error) {
 		if err := visit(page); err != nil {
 			return false, err
 		}
 		return reduceLimit(&request.Limit, len(page.Listings)), nil
 	})
-	if err != nil {
-		return next, explainFind(err)
-	}
-	return next, nil
-}
-
-// explainFind rewords the error from an older node that cannot filter listings. Filtering on the
-// client is not an option, since there may be millions of listings.
-func explainFind(err error) error {
-	if callErr, ok := errors.AsType[*CallError](err); ok && callErr.Status.Code() == codes.Unimplemented {
-		return problem.Errorf("endpoint: the node at %s runs an older release and cannot filter listings; %s",
-			callErr.Address, updateOrAskAnother)
-	}
-	return err
 }
 
 // SendFeedback tells the network what action the sender's institution took in response to the

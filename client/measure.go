@@ -30,8 +30,7 @@ const metricsTimeout = 10 * time.Second
 type ServerUse struct {
 	Checks int64   // answered
 	CPU    float64 // seconds of all its processors; 0 where its system does not tell
-	// AllowsNotStored is the number of "allow" answers that the node did not store as decisions. It
-	// is 0 for an older node that does not count them.
+	// AllowsNotStored is the number of "allow" answers that the node did not store as decisions.
 	AllowsNotStored int64
 	// NotInJournal is the number of checks that can get no look-back alert, because they were not recorded.
 	NotInJournal int64
@@ -58,7 +57,7 @@ func (c *Client) ServerUse(ctx context.Context) (use ServerUse, err error) {
 		"risknet_journal_dropped_total":    &use.NotInJournal,
 		"risknet_dynamics_lost_total":      &use.Uncounted,
 	} {
-		sum, _ := sumMetric(bytes.NewReader(text), name) // an older node lacks some
+		sum, _ := sumMetric(bytes.NewReader(text), name) // a missing metric counts as 0
 		*count = int64(sum)
 	}
 	return use, nil

@@ -1,8 +1,11 @@
 package client
 
 import (
+	"slices"
 	"strings"
 	"testing"
+
+	"github.com/risknet/risknet/client/listfile"
 )
 
 // An amount in the wrong currency can be off by a factor of a hundred and still look plausible.
@@ -54,8 +57,9 @@ func TestColumnHeaderMatchesCurrency(t *testing.T) {
 		isAccepted      bool
 	}{{"金额(美元)", "CNY", false}, {"金额（美元）", "USD", true}, {"Amount (USD)", "CNY", false}, {"Amount (RMB)", "CNY", true}, {"金额(人民币元)", "USD", false}, {"金额(元)", "CNY", true},
 		{"Amount (USD or CNY)", "EUR", true}, {"all amounts", "CNY", true}, {"amount", "JPY", true}} {
-		if err := ValidateTitleCurrency(c.title, c.currency); (err == nil) != c.isAccepted {
-			t.Errorf("%s in %s: got %v", c.title, c.currency, err)
+		codes := listfile.FindCurrencies(c.title)
+		if isAccepted := len(codes) == 0 || slices.Contains(codes, c.currency); isAccepted != c.isAccepted {
+			t.Errorf("%s in %s: found the currencies %v", c.title, c.currency, codes)
 		}
 	}
 }

@@ -57,3 +57,7 @@ func TestRiskStatistics(t *testing.T) {
 		t.Errorf("%+v (%v)\nwant %+v", got, err, want)
 	}
 }
+
+func (*fakeRiskNode) CountPayments(context.Context, time.Time) (*apiv1.CountPaymentsResponse, error) {
+	return &apiv1.CountPaymentsResponse{}, nil
+}

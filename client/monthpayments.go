@@ -159,18 +159,8 @@ func (m *monthCounter) lacksDecisions(ctx context.Context, hourMs int64, advice 
 	return count == 0, err
 }
 
-type paymentCounter interface {
-	CountPayments(context.Context, time.Time) (*apiv1.CountPaymentsResponse, error)
-}
-
-var _ paymentCounter = (*Client)(nil)
-
-// hours returns the hourly counts of checks from the month on, or nil for a node without them.
+// hours returns the hourly counts of checks from the month on, or nil if the node returns none.
 func (m *monthCounter) hours(ctx context.Context) []*apiv1.PaymentHour {
-	node, hasCounts := m.node.(paymentCounter)
-	if !hasCounts {
-		return nil
-	}
-	counts, _ := node.CountPayments(ctx, time.UnixMilli(m.from))
+	counts, _ := m.node.CountPayments(ctx, time.UnixMilli(m.from))
 	return counts.GetHours()
 }

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
@@ -73,7 +75,7 @@ func (run *importRun) copyExceptionsOfMoved(ctx context.Context) error {
 // findInheritedExceptions returns the exceptions of the listings that move, by the key of the new listing.
 func (run *importRun) findInheritedExceptions(ctx context.Context) (map[listingKey]*apiv1.Override, error) {
 	all, err := run.node.Overrides(ctx)
-	if isOldNodeError(err) { // also the answer of another institution's node, which has none of our exceptions
+	if status.Code(err) == codes.PermissionDenied { // another institution's node has none of our exceptions
 		return nil, nil
 	}
 	if err != nil {

@@ -5,26 +5,19 @@ import (
 	"crypto/ed25519"
 
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/access/keyfile"
-	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/wallclock"
 )
 
 // OwnRules returns the history of the institution's own rule sets, with the text of the given set. An
 // empty set means the one in force.
 func (c *Client) OwnRules(ctx context.Context, set string) (*apiv1.OwnRulesStatus, error) {
-	out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.OwnRulesStatus, error) {
+	return query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.OwnRulesStatus, error) {
 		return apiv1.NewOwnRulesClient(conn).GetOwnRules(ctx, &apiv1.GetOwnRulesRequest{Set: set})
 	})
-	if status.Code(err) == codes.Unimplemented {
-		return nil, problem.Errorf("endpoint: your node runs an earlier version, which does not support own rules; upgrade it first")
-	}
-	return out, err
 }
 
 // ChangeOwnRules signs a call with the profile's key, and sends it. The caller sets Change, and After
@@ -71,9 +64,6 @@ func (c *Client) findOwnLists(ctx context.Context) (node grpc.ClientConnInterfac
 		lists = response.GetLists()
 		return err
 	})
-	if status.Code(err) == codes.Unimplemented {
-		err = problem.Errorf("endpoint: your node runs an earlier version, which does not support own lists; upgrade it first")
-	}
 	return node, lists, err
 }
 

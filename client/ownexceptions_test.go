@@ -51,7 +51,7 @@ func TestFallbackAdviceAppliesUntilOverridesAreLoaded(t *testing.T) {
 		"the caller has configured the advice": {adviceForErrors: risk.HoldFunds, want: "hold_funds"},
 		"the rule set configures the advice": {adviceForErrors: risk.HoldFunds, want: "limit",
 			changeAnswer: func(a *apiv1.CheckResponse) { a.OtherInstitution = &apiv1.OtherInstitution{OnError: "limit"} }},
-		"an old foreign node applied an override": {want: "step_up", ownExceptions: []*apiv1.Override{},
+		"a node that hosts us applied an override": {want: "step_up", ownExceptions: []*apiv1.Override{},
 			changeAnswer: func(a *apiv1.CheckResponse) { a.Listed, a.Reasons = true, []*apiv1.Reason{exception} }},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -67,7 +67,7 @@ func TestFallbackAdviceAppliesUntilOverridesAreLoaded(t *testing.T) {
 	}
 }
 
-func TestExceptionsOfOldNodeAreCopied(t *testing.T) {
+func TestCopiedExceptionAppliesUntilItExpires(t *testing.T) {
 	runWithForeignNode(t, func(t *testing.T, fake *fakeNodes) {
 		fake.nodes[0].overrides = []*apiv1.Override{{Kind: "device", Advice: "deny", Comment: "case 17", ExpiresAtMs: time.Now().Add(time.Hour).UnixMilli(),
 			Tokens: []*apiv1.AskedListing{{Epoch: 1, Token: []byte(tokenOf(t, risk.KindDevice, "good"))}}}}

@@ -19,19 +19,6 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// callPartnerService runs an RPC about holds or order warnings. If the node is too old to support
-// them, it returns an error that says so. A hold asks another institution to withhold the money for
-// a purchase order.
-func callPartnerService[Out any](
-	ctx context.Context, c *Client, call func(context.Context, grpc.ClientConnInterface) (Out, error),
-) (Out, error) {
-	response, err := query(ctx, c, call)
-	if isUnimplemented(err) {
-		err = problem.Errorf("endpoint: the node does not support holds and warnings; upgrade the node")
-	}
-	return response, err
-}
-
 // OrderNumber normalises an order number pasted from a spreadsheet or chat, so that both
 // institutions refer to the same order.
 func OrderNumber(text string) (string, error) {
@@ -54,21 +41,21 @@ func (c *Client) AskHold(ctx context.Context, request *apiv1.AskHoldRequest) (*a
 	if err != nil {
 		return nil, err
 	}
-	return callPartnerService(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.Hold, error) {
+	return query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.Hold, error) {
 		return apiv1.NewHoldsClient(conn).AskHold(ctx, request)
 	})
 }
 
 // ChangeHold withdraws or extends a hold that we requested.
 func (c *Client) ChangeHold(ctx context.Context, request *apiv1.ChangeHoldRequest) (*apiv1.Hold, error) {
-	return callPartnerService(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.Hold, error) {
+	return query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.Hold, error) {
 		return apiv1.NewHoldsClient(conn).ChangeHold(ctx, request)
 	})
 }
 
 // AnswerHold responds to a hold that a partner requested.
 func (c *Client) AnswerHold(ctx context.Context, request *apiv1.AnswerHoldRequest) (*apiv1.Hold, error) {
-	return callPartnerService(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.Hold, error) {
+	return query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.Hold, error) {
 		return apiv1.NewHoldsClient(conn).AnswerHold(ctx, request)
 	})
 }
@@ -80,7 +67,7 @@ func (c *Client) Holds(ctx context.Context, filter *apiv1.ListHoldsRequest, visi
 	proto.Merge(request, filter)
 	fetch := func(after uint64) ([]*apiv1.Hold, bool, error) {
 		request.After = after
-		page, err := callPartnerService(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.ListHoldsResponse, error) {
+		page, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.ListHoldsResponse, error) {
 			return apiv1.NewHoldsClient(conn).ListHolds(ctx, request)
 		})
 		return page.GetHolds(), page.GetMore(), err
@@ -105,7 +92,7 @@ func (c *Client) FollowHolds(ctx context.Context, filter *apiv1.ListHoldsRequest
 
 // HoldNotice returns the text of the notice to the merchant about a hold.
 func (c *Client) HoldNotice(ctx context.Context, request *apiv1.GetHoldNoticeRequest) (string, error) {
-	response, err := callPartnerService(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.HoldNotice, error) {
+	response, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.HoldNotice, error) {
 		return apiv1.NewHoldsClient(conn).GetHoldNotice(ctx, request)
 	})
 	return response.GetText(), err
@@ -121,14 +108,14 @@ func (c *Client) SendWarning(ctx context.Context, request *apiv1.SendWarningRequ
 		}
 		request.Orders[i] = number
 	}
-	return callPartnerService(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.OrderWarning, error) {
+	return query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.OrderWarning, error) {
 		return apiv1.NewWarningsClient(conn).SendWarning(ctx, request)
 	})
 }
 
 // AnswerWarning replies to a warning from another institution.
 func (c *Client) AnswerWarning(ctx context.Context, request *apiv1.AnswerWarningRequest) (*apiv1.OrderWarning, error) {
-	return callPartnerService(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.OrderWarning, error) {
+	return query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.OrderWarning, error) {
 		return apiv1.NewWarningsClient(conn).AnswerWarning(ctx, request)
 	})
 }
@@ -141,7 +128,7 @@ func (c *Client) Warnings(
 	proto.Merge(request, filter)
 	fetch := func(after uint64) ([]*apiv1.OrderWarning, bool, error) {
 		request.After = after
-		page, err := callPartnerService(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.ListWarningsResponse, error) {
+		page, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.ListWarningsResponse, error) {
 			return apiv1.NewWarningsClient(conn).ListWarnings(ctx, request)
 		})
 		return page.GetWarnings(), page.GetMore(), err
@@ -155,7 +142,7 @@ func (c *Client) Warnings(
 // Partners returns the other institutions that run a node, with the number of requests exchanged
 // with each.
 func (c *Client) Partners(ctx context.Context) ([]*apiv1.Partner, error) {
-	response, err := callPartnerService(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.ListPartnersResponse, error) {
+	response, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.ListPartnersResponse, error) {
 		return apiv1.NewPartnersClient(conn).ListPartners(ctx, &apiv1.ListPartnersRequest{})
 	})
 	return response.GetPartners(), err
@@ -163,7 +150,7 @@ func (c *Client) Partners(ctx context.Context) ([]*apiv1.Partner, error) {
 
 // SetAcceptance sets the limits within which a partner's holds are accepted automatically.
 func (c *Client) SetAcceptance(ctx context.Context, request *apiv1.SetAcceptanceRequest) (*apiv1.Partner, error) {
-	return callPartnerService(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.Partner, error) {
+	return query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.Partner, error) {
 		return apiv1.NewPartnersClient(conn).SetAcceptance(ctx, request)
 	})
 }
@@ -173,7 +160,7 @@ func (c *Client) SetAcceptance(ctx context.Context, request *apiv1.SetAcceptance
 // messages.
 func (c *Client) PartnerMessages(ctx context.Context, id string, visit func(*apiv1.KeptMessage) error) error {
 	fetch := func(after uint64) (*apiv1.ListMessagesResponse, error) {
-		return callPartnerService(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.ListMessagesResponse, error) {
+		return query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.ListMessagesResponse, error) {
 			return apiv1.NewPartnersClient(conn).ListMessages(ctx, &apiv1.ListMessagesRequest{About: id, After: after})
 		})
 	}
@@ -214,17 +201,9 @@ func (c *Client) prepareHoldRequest(
 	return out, nil
 }
 
-func isUnimplemented(err error) bool {
-	callErr, ok := errors.AsType[*CallError](err)
-	return ok && callErr.Status.Code() == codes.Unimplemented
-}
-
 // AskHolds asks partner institutions to withhold the money for up to 2,000 purchase orders. It
 // returns one hold for each request. Orders from the same merchant form a group, which the partner
 // answers as a whole. If any request is invalid, none is sent.
-//
-// An older node does not support groups, so it gets the requests one by one. If a request then
-// fails, AskHolds returns the earlier holds with the error.
 func (c *Client) AskHolds(ctx context.Context, requests []*apiv1.AskHoldRequest) (holds []*apiv1.Hold, err error) {
 	in := &apiv1.AskHoldsRequest{Holds: make([]*apiv1.AskHoldRequest, len(requests))}
 	for i, request := range requests {
@@ -235,18 +214,7 @@ func (c *Client) AskHolds(ctx context.Context, requests []*apiv1.AskHoldRequest)
 	out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.AskHoldsResponse, error) {
 		return apiv1.NewHoldsClient(conn).AskHolds(ctx, in)
 	})
-	if !isUnimplemented(err) {
-		return out.GetHolds(), err
-	}
-	for _, request := range in.Holds {
-		request.MerchantTokens = nil // the node would refuse the field
-		hold, err := c.AskHold(ctx, request)
-		if err != nil {
-			return holds, err
-		}
-		holds = append(holds, hold)
-	}
-	return holds, nil
+	return out.GetHolds(), err
 }
 
 // AnswerHoldGroup allows or refuses a group's pending holds, and returns them.
@@ -254,9 +222,6 @@ func (c *Client) AnswerHoldGroup(ctx context.Context, in *apiv1.AnswerHoldGroupR
 	out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.AnswerHoldGroupResponse, error) {
 		return apiv1.NewHoldsClient(conn).AnswerHoldGroup(ctx, in)
 	})
-	if isUnimplemented(err) {
-		err = problem.Errorf("endpoint: the node does not support groups of holds; update it, or respond to each order separately")
-	}
 	return out.GetHolds(), err
 }
 
@@ -276,9 +241,6 @@ func (c *Client) WithdrawConcededHolds(
 		// An institution without a node has no holds.
 		out = &apiv1.WithdrawConcededHoldsResponse{}
 		err = nil
-	}
-	if isUnimplemented(err) {
-		err = problem.Errorf("endpoint: the node runs an older release, which does not withdraw holds automatically")
 	}
 	return out, err
 }

@@ -8,7 +8,6 @@ import (
 	"net"
 	"os"
 	"path/filepath"
-	"strings"
 
 	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/access/keyfile"
@@ -223,5 +222,3 @@ func publicKey(key ed25519.PublicKey) risk.PublicKey {
 }
 
 func isEOF(err error) bool { return errors.Is(err, io.EOF) }
-
-func oneLine(err error) string { return strings.Join(strings.Fields(err.Error()), " ") }

@@ -7,8 +7,6 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/problem"
@@ -116,7 +114,7 @@ func (c *Client) ExportByReporter(
 	ctx context.Context, reporter risk.ID, ended bool, each func(*apiv1.Listing) error,
 ) error {
 	in := &apiv1.ExportListingsRequest{Ended: ended, Reporter: reporter.String()}
-	return c.export(ctx, in, filterByReporter(in.Reporter, each)) // older nodes ignore in.Reporter
+	return c.export(ctx, in, each)
 }
 
 func filterByReporter(reporter string, each func(*apiv1.Listing) error) func(*apiv1.Listing) error {
@@ -201,16 +199,11 @@ func (c *Client) Institutions(ctx context.Context) ([]*apiv1.Institution, error)
 	return out.GetInstitutions(), err
 }
 
-// Revocations returns the certificates that the hub has revoked. If the node's release is too old
-// for this call, the error wraps [errors.ErrUnsupported].
+// Revocations returns the certificates that the hub has revoked.
 func (c *Client) Revocations(ctx context.Context) ([]*apiv1.Revocation, error) {
 	out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.RevocationsResponse, error) {
 		return apiv1.NewRegistryClient(conn).Revocations(ctx, &apiv1.RevocationsRequest{})
 	})
-	if status.Code(err) == codes.Unimplemented {
-		return nil, problem.Errorf("endpoint: the node runs an older release and does not list revoked certificates; %s (%w)",
-			problem.Remedy("upgrade it, or try another with --endpoint", "ask its operator to update it"), errors.ErrUnsupported)
-	}
 	return out.GetRevocations(), err
 }
 
@@ -230,11 +223,7 @@ func (c *Client) NetworkStatus(ctx context.Context) (*apiv1.StatusResponse, erro
 // PreviewAdvice returns what listings and exceptions advise about a subject now. The node runs no rule, and
 // records nothing.
 func (c *Client) PreviewAdvice(ctx context.Context, subject *apiv1.Subject) (*apiv1.PreviewAdviceResponse, error) {
-	preview, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.PreviewAdviceResponse, error) {
+	return query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.PreviewAdviceResponse, error) {
 		return apiv1.NewSubjectsClient(conn).PreviewAdvice(ctx, &apiv1.PreviewAdviceRequest{Subject: subject})
 	})
-	if status.Code(err) == codes.Unimplemented {
-		err = problem.Errorf("endpoint: your node runs an earlier version; upgrade it, or check a payment")
-	}
-	return preview, err
 }

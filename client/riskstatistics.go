@@ -6,8 +6,6 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/figures"
@@ -19,18 +17,15 @@ import (
 // advice.
 func (c *Client) CountPayments(ctx context.Context, since time.Time) (*apiv1.CountPaymentsResponse, error) {
 	in := &apiv1.CountPaymentsRequest{FromMs: max(0, since.UnixMilli())}
-	out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.CountPaymentsResponse, error) {
+	return query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.CountPaymentsResponse, error) {
 		return apiv1.NewCountsClient(conn).CountPayments(ctx, in)
 	})
-	if status.Code(err) == codes.Unimplemented {
-		return nil, problem.Errorf("endpoint: the node is too old to count payments; upgrade it")
-	}
-	return out, err
 }
 
 // RiskNode is the part of [Client] that [RiskStatistics] needs.
 type RiskNode interface {
 	Profile() *Profile
+	CountPayments(ctx context.Context, since time.Time) (*apiv1.CountPaymentsResponse, error)
 	Find(ctx context.Context, filter *apiv1.FindListingsRequest, visit func(*apiv1.FindListingsResponse) error) (next string, err error)
 	Complaints(ctx context.Context, filter *apiv1.ListComplaintsRequest, visit func(*apiv1.ListComplaintsResponse) error) (next string, err error)
 	Decisions(ctx context.Context, filter *apiv1.ListDecisionsRequest, visit func(*apiv1.ListDecisionsResponse) error) (next string, err error)

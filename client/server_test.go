@@ -129,8 +129,7 @@ type fakeNode struct {
 	trialErr error // returned by a trial of a rule set
 
 	// These fields supply the institution's exceptions (its own advice about identifiers).
-	// copyExceptions serves CopyOverrides. overrides serves ListOverrides, which a node of the
-	// first release offers. If a field is nil, its call fails.
+	// CopyOverrides uses copyExceptions if it is set, and otherwise overrides. Without either, it fails.
 	copyExceptions func(*apiv1.ExceptionsRequest) *apiv1.ExceptionsPart
 	overrides      []*apiv1.Override
 }
@@ -186,19 +185,29 @@ func (n *fakeNode) Network(context.Context, *apiv1.NetworkRequest) (*apiv1.Netwo
 func (n *fakeNode) CopyOverrides(in *apiv1.ExceptionsRequest, stream grpc.ServerStreamingServer[apiv1.ExceptionsPart]) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.copyExceptions == nil {
-		return status.Error(codes.Unimplemented, "unknown method CopyOverrides")
+	if n.copyExceptions != nil {
+		return stream.Send(n.copyExceptions(in))
 	}
-	return stream.Send(n.copyExceptions(in))
+	if n.overrides == nil {
+		return status.Error(codes.Unavailable, "going down")
+	}
+	part := &apiv1.ExceptionsPart{Sums: make([]uint64, 1024)}
+	for _, o := range n.overrides {
+		for _, t := range o.Tokens {
+			group := &apiv1.ExceptionGroup{Kind: o.Kind, Advice: o.Advice, Comment: o.Comment, ExpiresAtMs: o.ExpiresAtMs, Tokens: t.Token}
+			part.Groups = append(part.Groups, group)
+		}
+	}
+	if len(in.Sums) > 0 { // the client's copy is current
+		part = &apiv1.ExceptionsPart{}
+	}
+	return stream.Send(part)
 }
 
-func (n *fakeNode) ListOverrides(context.Context, *apiv1.OverridesRequest) (*apiv1.OverridesResponse, error) {
+func (n *fakeNode) ExportOverrides(_ *apiv1.OverridesRequest, stream grpc.ServerStreamingServer[apiv1.OverridesResponse]) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.overrides == nil {
-		return nil, status.Error(codes.Unavailable, "going down")
-	}
-	return &apiv1.OverridesResponse{Overrides: n.overrides}, nil
+	return stream.Send(&apiv1.OverridesResponse{Overrides: n.overrides})
 }
 
 func (n *fakeNode) Status(context.Context, *apiv1.StatusRequest) (*apiv1.StatusResponse, error) {

@@ -2,7 +2,6 @@ package client
 
 import (
 	"context"
-	"errors"
 	"slices"
 
 	"google.golang.org/grpc"
@@ -58,20 +57,10 @@ func (c *Client) changeOwnList(ctx context.Context, change ownListChange) (*apiv
 	}
 	if len(response.LaggingNodes) > 0 && !response.Changed.GetSync() { // a sync may split imports differently at each node
 		name := c.siblings().Repeat(ctx, conn.(*attemptConn).address, func(ctx context.Context, sibling grpc.ClientConnInterface) error {
-			return repeatOwnListChange(ctx, apiv1.NewOwnListsClient(sibling), response.Changed.GetId(), change)
+			_, err := change(ctx, apiv1.NewOwnListsClient(sibling), response.Changed.GetId())
+			return err
 		})
 		response.LaggingNodes = slices.DeleteFunc(response.LaggingNodes, func(other string) bool { return other == name })
 	}
 	return response, nil
-}
-
-// repeatOwnListChange takes the copy back if the sibling gives it another id, as v0.8.0 does. Otherwise, the copy
-// would outlive an undo of the original.
-func repeatOwnListChange(ctx context.Context, sibling apiv1.OwnListsClient, id string, change ownListChange) error {
-	repeated, err := change(ctx, sibling, id)
-	if err != nil || repeated.Changed.GetId() == id {
-		return err
-	}
-	_, err = sibling.UndoOwnList(ctx, &apiv1.UndoOwnListRequest{Id: repeated.Changed.GetId()})
-	return errors.Join(errors.ErrUnsupported, err)
 }

@@ -2,13 +2,10 @@ package client
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"time"
 
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/risk"
@@ -18,22 +15,15 @@ import (
 const silencePreviewTimeout = 15 * time.Second
 
 // CountSilenced returns how many of the reporter's other listings would no longer stop payments after a
-// correction, because it lowers the reporter's precision. It changes nothing. The error is
-// [errors.ErrUnsupported] if the node is too old to tell.
+// correction, because it lowers the reporter's precision. It changes nothing.
 func (c *Client) CountSilenced(ctx context.Context, correction risk.Correction) (int, error) {
 	ctx, cancel := context.WithTimeout(ctx, silencePreviewTimeout)
 	defer cancel()
 	var totals *apiv1.PreviewUndoResponse
-	isOlderNode := false
 	_, err := c.attempt(ctx, !c.pinned, func(ctx context.Context, conn grpc.ClientConnInterface) (err error) {
 		totals, err = previewCorrection(ctx, conn, correction)
-		code := status.Code(err)
-		isOlderNode = code == codes.Unimplemented || code == codes.InvalidArgument // it rejects unknown fields
 		return err
 	})
-	if isOlderNode {
-		return 0, errors.ErrUnsupported
-	}
 	return int(totals.GetSilenced()), err
 }
 

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"crypto/ed25519"
-	"errors"
 	"time"
 
 	"google.golang.org/grpc"
@@ -13,7 +12,6 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/access/keyfile"
-	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/loop"
 	"github.com/risknet/risknet/internal/sys/wallclock"
 )
@@ -88,10 +86,9 @@ func (c *Client) askMembers(
 
 // HubQuestions returns the hub's queries about our payments, with our nodes' answers, newest first.
 func (c *Client) HubQuestions(ctx context.Context, limit uint32) (*apiv1.ListQuestionsResponse, error) {
-	out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.ListQuestionsResponse, error) {
+	return query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.ListQuestionsResponse, error) {
 		return apiv1.NewTrialsClient(conn).ListQuestions(ctx, &apiv1.ListQuestionsRequest{Limit: limit})
 	})
-	return out, rewordTrialError(err)
 }
 
 // callTrial runs call on one node. It fails over only if the node is unreachable, because a trial
@@ -113,7 +110,7 @@ func callTrial[Out any](
 			return out, firstErr // another institution's node refused; our own node's error is more useful
 		}
 		isTimeout := status.Code(err) == codes.DeadlineExceeded
-		firstErr = cmp.Or(firstErr, rewordTrialError(wrapCallError(conn.address, err)))
+		firstErr = cmp.Or(firstErr, wrapCallError(conn.address, err))
 		if err == nil ||
 			isTimeout ||
 			!retryable(err) ||
@@ -121,23 +118,9 @@ func callTrial[Out any](
 			ctx.Err() != nil ||
 			attempt == 3 ||
 			!loop.Pause(ctx, minRetryPause) {
-			return out, rewordTrialError(wrapCallError(conn.address, err))
+			return out, wrapCallError(conn.address, err)
 		}
 	}
-}
-
-// rewordTrialError rewords the error from a node that is too old for the requested trial.
-func rewordTrialError(err error) error {
-	call, ok := errors.AsType[*CallError](err)
-	switch {
-	case ok && call.Status.Code() == codes.Unimplemented:
-		return problem.Errorf("endpoint: the node at %s runs an older release and does not support rule trials; %s",
-			call.Address, updateOrAskAnother)
-	case ok && lacksPolicyTrials(call):
-		return problem.Errorf("endpoint: the node at %s runs an older release and does not support policy trials; %s",
-			call.Address, updateOrAskAnother)
-	}
-	return err
 }
 
 // AskTrial runs a trial on this institution's nodes. If the caller is the hub, the trial runs on
@@ -182,8 +165,7 @@ func (c *Client) hubKey(ctx context.Context) (ed25519.PrivateKey, error) {
 // eventual outcome. If the request has a decision ID, only refusals similar to that decision are
 // counted. The first call can take several seconds on a node with millions of refusals.
 func (c *Client) CountRefusals(ctx context.Context, in *apiv1.CountRefusalsRequest) (*apiv1.RefusalsResult, error) {
-	out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.RefusalsResult, error) {
+	return query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.RefusalsResult, error) {
 		return apiv1.NewTrialsClient(conn).CountRefusals(ctx, in)
 	})
-	return out, rewordOldNodeError(err)
 }

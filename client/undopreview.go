@@ -52,8 +52,8 @@ type finishedPreview struct {
 	totals *apiv1.PreviewUndoResponse
 }
 
-// previewUndo corrects the collector's plan by a preview. If the preview fails, for example at an
-// older node, the plan stays an estimate, because nothing may keep a wrong list in force.
+// previewUndo corrects the collector's plan by a preview. If the preview fails, the plan
+// stays an estimate, because nothing may keep a wrong list in force.
 func (c *Client) previewUndo(ctx context.Context, collector *changeCollector, r UndoRange) error {
 	var preview *finishedPreview
 	// The call has no deadline, because a preview takes about as long as its undo.
@@ -147,7 +147,7 @@ func (c CodeCount) subtract(code uint16) {
 	}
 }
 
-// UndoHints is information to show before the user confirms an undo. Older nodes provide none.
+// UndoHints is information to show before the user confirms an undo.
 type UndoHints struct {
 	// Imports are the imports and single reports in the range, oldest first.
 	Imports []*ImportSummary
@@ -201,7 +201,7 @@ func (c *changeCollector) assignToImport(message *apiv1.ListChangesResponse) err
 			return err
 		}
 	}
-	if message.AtMs == 0 { // an older node, or the final message
+	if message.AtMs == 0 { // the final message
 		c.current = nil
 		return nil
 	}

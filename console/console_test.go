@@ -34,10 +34,11 @@ type fakeNode struct {
 	fakeAuditData
 	fakeEscrowData
 
-	profile      client.Profile
-	institutions []*apiv1.Institution
-	receipt      *apiv1.Receipt // returned by Submit
-	sentCommands []*risk.Signed
+	profile       client.Profile
+	institutions  []*apiv1.Institution
+	receipt       *apiv1.Receipt // returned by Submit
+	sentCommands  []*risk.Signed
+	linkDecisions []string
 }
 
 func (node *fakeNode) Profile() *client.Profile {
@@ -45,6 +46,8 @@ func (node *fakeNode) Profile() *client.Profile {
 	profile.SigningKey = cmp.Or(profile.SigningKey, "signing.key")
 	return &profile
 }
+
+func (node *fakeNode) Endpoint() string { return node.profile.Endpoint }
 
 func (node *fakeNode) Institutions(context.Context) ([]*apiv1.Institution, error) {
 	return node.institutions, nil

@@ -40,8 +40,8 @@ func (n *fakePartnerData) Holds(_ context.Context, filter *apiv1.ListHoldsReques
 	return nil
 }
 
-func (n *fakePartnerData) AskHold(_ context.Context, in *apiv1.AskHoldRequest) (*apiv1.Hold, error) {
-	return n.holds[0], n.record(in)
+func (n *fakePartnerData) AskHolds(_ context.Context, in []*apiv1.AskHoldRequest) ([]*apiv1.Hold, error) {
+	return n.holds[:1], n.record(in[0])
 }
 
 func (n *fakePartnerData) ChangeHold(_ context.Context, in *apiv1.ChangeHoldRequest) (*apiv1.Hold, error) {

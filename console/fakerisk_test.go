@@ -13,6 +13,10 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/problem/rpcerror"
+	"github.com/risknet/risknet/node/wire"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -125,7 +129,9 @@ func (n *fakeRiskData) TellOfEntry(_ context.Context, entry *apiv1.InboxEntry, a
 
 func (n *fakeRiskData) HandleEntry(_ context.Context, in *apiv1.HandleEntryRequest) (*apiv1.InboxEntry, error) {
 	if n.claimedBy != "" && !in.Anyway {
-		return nil, &client.CallError{Status: status.New(codes.AlreadyExists, "id: "+n.claimedBy+" has taken the entry; ask your colleague, or use --anyway")}
+		action := i18n.Pair(n.claimedBy+" has taken the entry", n.claimedBy+" 已认领该待办")
+		return nil, errorFromNode(codes.AlreadyExists,
+			problem.Exists.Errorf("id: %s; ask your colleague, or %s", action, problem.Remedy("use --anyway", "press “Do it anyway”")))
 	}
 	if !in.DryRun {
 		n.handledEntries = append(n.handledEntries, in)
@@ -199,4 +205,36 @@ func (n *fakeRiskData) ReportOutcomes(_ context.Context, outcomes []*apiv1.Payme
 		results = append(results, r)
 	}
 	return results, nil
+}
+
+// Activity answers as a node without a journal does, so the pages search the decisions.
+func (*fakeRiskData) Activity(context.Context, *apiv1.GetActivityRequest) (*apiv1.SubjectActivity, error) {
+	return nil, errors.ErrUnsupported
+}
+
+func (*fakeRiskData) CountRefusals(context.Context, *apiv1.CountRefusalsRequest) (*apiv1.RefusalsResult, error) {
+	return nil, errors.ErrUnsupported
+}
+
+func (*fakeRiskData) CountSilenced(context.Context, risk.Correction) (int, error) { return 0, nil }
+
+func (*fakeRiskData) DayCommitments(context.Context, string, string) (map[risk.Hash]bool, error) {
+	return nil, nil
+}
+
+func (*fakeRiskData) LookupReporters(_ context.Context, ids ...risk.ListingID) ([]string, error) {
+	return make([]string, len(ids)), nil
+}
+
+func (*fakeRiskData) OwnRules(context.Context, string) (*apiv1.OwnRulesStatus, error) {
+	return &apiv1.OwnRulesStatus{}, nil
+}
+
+func (*fakeRiskData) PreviewAdvice(context.Context, *apiv1.Subject) (*apiv1.PreviewAdviceResponse, error) {
+	return nil, errors.ErrUnsupported
+}
+
+// errorFromNode returns err as a client receives it, with its Chinese text and its remedies.
+func errorFromNode(code codes.Code, err error) error {
+	return &client.CallError{Status: status.Convert(wire.AddErrorDetails(rpcerror.WithCode(code, err)))}
 }

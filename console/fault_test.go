@@ -70,21 +70,15 @@ func TestRemedyOfNodeIsTheButton(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for name, answer := range map[string]*status.Status{
-		"with a remedy":      withRemedy,
-		"an earlier release": status.New(codes.AlreadyExists, taken+"ask your colleague, or use --anyway"),
-		"the first releases": status.New(codes.AlreadyExists, taken+"ask your colleague, or say --anyway"),
-	} {
-		for language, button := range map[string]string{"en": "Do it anyway", "zh-CN": "仍要执行"} {
-			t.Run(name+" in "+language, func(t *testing.T) {
-				web := openConsole(t, refusingInbox{busyNode(time.Now()), answer}, "inbox")
-				web.get(200, "inbox?lang="+language)
-				page := web.post(409, "inbox/e-1", "state", "taken", "by", "Wang")
-				wantTexts(t, page, ">"+button+"</button>")
-				if fault := faultPattern.FindString(page); !strings.Contains(fault, "press “") {
-					t.Errorf("the error does not name the button: %s", fault)
-				}
-			})
-		}
+	for language, button := range map[string]string{"en": "Do it anyway", "zh-CN": "仍要执行"} {
+		t.Run(language, func(t *testing.T) {
+			web := openConsole(t, refusingInbox{busyNode(time.Now()), withRemedy}, "inbox")
+			web.get(200, "inbox?lang="+language)
+			page := web.post(409, "inbox/e-1", "state", "taken", "by", "Wang")
+			wantTexts(t, page, ">"+button+"</button>")
+			if fault := faultPattern.FindString(page); !strings.Contains(fault, "press “") {
+				t.Errorf("the error does not name the button: %s", fault)
+			}
+		})
 	}
 }

@@ -7,11 +7,10 @@ import (
 	"time"
 
 	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/partner"
 )
 
@@ -26,7 +25,7 @@ func acquirerNode() *fakeNode {
 	node.partners = []*apiv1.Partner{{Institution: "wallet", Received: &apiv1.PartnerRecord{Holds: 7, Right: 5}, Sent: &apiv1.PartnerRecord{},
 		Acceptances: []*apiv1.Acceptance{{Currency: "CNY", Amount: 50_000, Hours: 24, By: "li", AtMs: now}}}}
 	node.holds = []*apiv1.Hold{
-		{Id: "a1", Cursor: 1, Partner: "bank", State: "held", Order: "A-1", Amount: 100, Held: 100, Currency: "JPY", Code: 12, HeldUntilMs: now + 1e8, Waits: "node n3 of bank does not answer"},
+		{Id: "a1", Cursor: 1, Partner: "bank", State: "held", Order: "A-1", Amount: 100, Held: 100, Currency: "JPY", Code: 12, HeldUntilMs: now + 1e8, Waits: "node n3 of bank does not answer", WaitsInChinese: "bank 的节点 n3 没有应答"},
 		{Id: holdID, Cursor: 2, Partner: "wallet", Received: true, State: "asked", Order: "A-2", Amount: 125_000, Currency: "CNY", Code: 12, Words: "the payer was deceived", Hours: 24, AskedAtMs: now, AnswerByMs: now + 7e6, ToDo: "look_up", Delivered: true},
 		{Id: "a3", Cursor: 3, Partner: "wallet", Received: true, State: "refused", Reason: "no_balance", Order: "A-3", Amount: 5, Currency: "CNY", Code: 12, EndedAtMs: now}}
 	node.warnings = []*apiv1.OrderWarning{{Id: warningID, Cursor: 1, Partner: "wallet", Received: true, State: "delivered", Orders: []string{"B-1", "B-2"}, Code: 12, Words: "ten alike", SentAtMs: now}}
@@ -140,7 +139,9 @@ func TestHoldRequestIsConfirmedBeforeItIsSent(t *testing.T) {
 
 	wantTexts(t, web.post(400, "holds/ask", append(fields, "reference", "No. 7", "until", "2020-01-31")...), "“End date in the police or court document” is missing or has passed", `value="No. 7"`)
 
-	node.requestError = &client.CallError{Status: status.New(codes.AlreadyExists, "order: your institution has asked wallet to hold 12.50 CNY of it, and waits for the answer (a1); withdraw that first, to ask otherwise")}
+	node.requestError = errorFromNode(codes.AlreadyExists, problem.Errorf(
+		"order: your institution has already asked %s to hold %s of this order and is waiting for a response (request %s); to change the request, withdraw it first",
+		"wallet", "12.50 CNY", "a1"))
 	web.get(200, "holds?lang=zh-CN")
 	wantTexts(t, web.post(400, "holds/ask", append(fields, "do", "send")...), "本机构已请求 wallet 就该订单止付 12.50 CNY，正在等待答复（a1）", `value="W-9"`)
 }

@@ -10,36 +10,35 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// fakeLinkNode records decisions about merchant links. A link ties a merchant's new number to an
+// fakeLinkNode has one inbox entry about a merchant link. A link ties a merchant's new number to an
 // existing fraud case.
 type fakeLinkNode struct {
 	*fakeNode
-	entry     *apiv1.InboxEntry
-	decisions []string
+	entry *apiv1.InboxEntry
 }
 
 func (node *fakeLinkNode) Inbox(_ context.Context, _ uint64, _ []string, each func(*apiv1.InboxEntry) error) error {
 	return each(node.entry)
 }
 
-func (node *fakeLinkNode) AnswerLink(_ context.Context, id, answer string) (*apiv1.MerchantLink, error) {
-	node.decisions = append(node.decisions, id+" "+answer)
+func (node *fakeNode) AnswerLink(_ context.Context, id, answer string) (*apiv1.MerchantLink, error) {
+	node.linkDecisions = append(node.linkDecisions, id+" "+answer)
 	return nil, nil
 }
 
-func (node *fakeLinkNode) EnterLink(ctx context.Context, id string) (*apiv1.MerchantLink, error) {
+func (node *fakeNode) EnterLink(ctx context.Context, id string) (*apiv1.MerchantLink, error) {
 	return node.AnswerLink(ctx, id, "entered")
 }
 
-func (node *fakeLinkNode) RefuseLink(ctx context.Context, id, reason string) (*apiv1.MerchantLink, error) {
+func (node *fakeNode) RefuseLink(ctx context.Context, id, reason string) (*apiv1.MerchantLink, error) {
 	return node.AnswerLink(ctx, id, "refused "+reason)
 }
 
-func (*fakeLinkNode) ReadWatched(context.Context, risk.Kind, *client.RowReader, bool, func(int, error)) ([]risk.TokenLookup, *client.CreditCodes, error) {
+func (*fakeNode) ReadWatched(context.Context, risk.Kind, *client.RowReader, bool, func(int, error)) ([]risk.TokenLookup, *client.CreditCodes, error) {
 	return nil, &client.CreditCodes{}, nil
 }
 
-func (*fakeLinkNode) WatchCreditCodes(context.Context, *client.CreditCodes) ([]*apiv1.MerchantLink, client.IdentifiersByToken, error) {
+func (*fakeNode) WatchCreditCodes(context.Context, *client.CreditCodes) ([]*apiv1.MerchantLink, client.IdentifiersByToken, error) {
 	return nil, nil, nil
 }
 
@@ -52,12 +51,12 @@ func TestLinksAreDecidedInTheInbox(t *testing.T) {
 
 	// IsOwnCode means that the acquirer code 0203 belongs to member-2.
 	link.State, link.Institution, link.IsOwnCode, node.entry.What = "yes", "member-2", true, "link_requested"
-	node.fakeNode = withRole(t, &fakeNode{}, "hub")
+	node.fakeNode = withRole(t, &fakeNode{linkDecisions: node.linkDecisions}, "hub")
 	web = openConsole(t, node, "")
 	wantTexts(t, web.get(200, "inbox"), "member-2 has confirmed", "own acquirer code", "Record the link", "Reject: it is a different merchant")
 	web.post(200, "inbox-link/ab12", "choice", "other_merchant")
 	web.post(200, "inbox-link/ab12", "choice", "enter")
-	if want := []string{"ab12 yes", "ab12 refused other_merchant", "ab12 entered"}; !slices.Equal(node.decisions, want) {
-		t.Errorf("got %q, want %q", node.decisions, want)
+	if want := []string{"ab12 yes", "ab12 refused other_merchant", "ab12 entered"}; !slices.Equal(node.linkDecisions, want) {
+		t.Errorf("got %q, want %q", node.linkDecisions, want)
 	}
 }

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/console"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -117,19 +116,10 @@ func TestStartPageCountsEachPaymentOnce(t *testing.T) {
 		"or a retry</dt><dd>6</dd><dd>1,200.00", "Fraud that went through</dt><dd>3</dd><dd>600.00")
 }
 
-// oldDayNode returns an activity in the form of v0.5.0, with wrong figures.
-type oldDayNode struct{ *dayNode }
-
-func (n oldDayNode) Activity(context.Context, *apiv1.GetActivityRequest) (*apiv1.SubjectActivity, error) {
-	return &apiv1.SubjectActivity{Newest: n.checks[:1], Tallies: []*apiv1.PaymentTally{{Advice: "allow", Payments: 158}}}, nil
-}
-
 func TestMerchantPageCountsEachPaymentOnce(t *testing.T) {
-	for _, node := range []console.Node{oneDay(), oldDayNode{oneDay()}} {
-		wantInOrder(t, openConsole(t, node, "").waitForPage("about?subject=merchant~3."+strings.Repeat("ff", 16)),
-			"your institution</dt><dd>164</dd>", "21,860.00", "Stopped</dt><dd>26</dd>", "or chargebacks</dt><dd>9</dd>",
-			"or a retry</dt><dd>6</dd><dd>1,200.00", "Payers: 158")
-	}
+	wantInOrder(t, openConsole(t, oneDay(), "").waitForPage("about?subject=merchant~3."+strings.Repeat("ff", 16)),
+		"your institution</dt><dd>164</dd>", "21,860.00", "Stopped</dt><dd>26</dd>", "or chargebacks</dt><dd>9</dd>",
+		"or a retry</dt><dd>6</dd><dd>1,200.00", "Payers: 158")
 }
 
 func TestPagesSeparateTheCardsOfOneOrder(t *testing.T) {

@@ -15,6 +15,8 @@ import (
 
 // Node reads the current state of the network. [client.Client] implements it.
 type Node interface {
+	Complaint(ctx context.Context, id string, size uint64) (*apiv1.Complaint, error)
+	ListingsOf(ctx context.Context, kind string, tokens []*apiv1.AskedToken) ([]*apiv1.Listing, error)
 	Network(ctx context.Context) (*apiv1.NetworkResponse, error)
 	Institutions(ctx context.Context) ([]*apiv1.Institution, error)
 	Status(ctx context.Context) ([]*apiv1.StatusRow, error)

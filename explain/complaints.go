@@ -6,19 +6,9 @@ import (
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/risk"
 )
-
-// complaintFinder finds a complaint and the listings of an identifier.
-// [client.Client] implements it.
-type complaintFinder interface {
-	Complaint(ctx context.Context, id string, size uint64) (*apiv1.Complaint, error)
-	ListingsOf(ctx context.Context, kind string, tokens []*apiv1.AskedToken) ([]*apiv1.Listing, error)
-}
-
-var _ complaintFinder = (*client.Client)(nil)
 
 // explainComplaints explains commands that answer complaints, pause complaint deadlines, erase
 // texts, or undo changes to listings.
@@ -57,20 +47,17 @@ func (e *Explainer) explainComplaints(ctx context.Context, effect *Effect, param
 }
 
 func (e *Explainer) explainAnswer(ctx context.Context, effect *Effect, answer risk.ComplaintAnswer) error {
-	complaint := i18n.Textf("complaint %s", answer.Complaint)
-	if node, ok := e.node.(complaintFinder); ok {
-		c, err := node.Complaint(ctx, answer.Complaint.String(), 0)
-		if err != nil {
-			return err
-		}
-		reporter, err := risk.ParseID(c.Reporter)
-		if err != nil {
-			return err
-		}
-		complaint = i18n.Textf("complaint %s about listing %s reported by %s (ground: %s)", answer.Complaint, c.Listing, e.NameInstitution(reporter), Keyword(c.Ground))
-		if err := e.markSubjectsFound(ctx, node, c.Listing); err != nil {
-			return err
-		}
+	c, err := e.node.Complaint(ctx, answer.Complaint.String(), 0)
+	if err != nil {
+		return err
+	}
+	reporter, err := risk.ParseID(c.Reporter)
+	if err != nil {
+		return err
+	}
+	complaint := i18n.Textf("complaint %s about listing %s reported by %s (ground: %s)", answer.Complaint, c.Listing, e.NameInstitution(reporter), Keyword(c.Ground))
+	if err := e.markSubjectsFound(ctx, c.Listing); err != nil {
+		return err
 	}
 	switch {
 	case answer.Act == risk.Amend && answer.AtMost == 0:
@@ -104,9 +91,9 @@ func (e *Explainer) explainAnswerText(effect *Effect, sealed []byte) {
 
 // markSubjectsFound sets isFound on each of e.subjects that the listing refers to. e.subjects are
 // the identifiers that the signer expects in the command.
-func (e *Explainer) markSubjectsFound(ctx context.Context, node complaintFinder, listingID string) error {
+func (e *Explainer) markSubjectsFound(ctx context.Context, listingID string) error {
 	for _, s := range e.subjects {
-		listings, err := node.ListingsOf(ctx, s.Asked.Kind.String(), []*apiv1.AskedToken{{Epoch: uint32(s.Asked.Epoch), Token: s.Asked.Token[:]}})
+		listings, err := e.node.ListingsOf(ctx, s.Asked.Kind.String(), []*apiv1.AskedToken{{Epoch: uint32(s.Asked.Epoch), Token: s.Asked.Token[:]}})
 		if err != nil {
 			return err
 		}

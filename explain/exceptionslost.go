@@ -13,34 +13,8 @@ import (
 	"github.com/risknet/risknet/internal/problem"
 )
 
-// NodeDownWarningSuffix is appended to a node's name to warn that the node was down when an epoch
-// was closed. Any exceptions that the node stores only under that epoch are lost.
-const NodeDownWarningSuffix = " is down and could not be asked; exceptions that it keeps under the old epoch alone end with it"
-
-// VerifyExceptionsSurvive returns an error if closing the older epoch would end any exceptions. An
-// exception is an institution's local override of the risk advice for an identifier. It is stored
-// under a keyed hash of the identifier, and an epoch is the period during which one hash key is in
-// use.
-//
-// VerifyExceptionsSurvive also returns the names of the nodes that are down. Unlike
-// [VerifyNoExceptionIsLost], it does not treat them as an error. Errors of both functions start
-// with the name of a command-line flag, such as "number" or "without".
-func VerifyExceptionsSurvive(ctx context.Context, node Node) (downNodes []string, err error) {
-	nodes, err := node.Status(ctx)
-	if err != nil {
-		return nil, err
-	}
-	for _, n := range nodes {
-		if n.Role == "down" {
-			downNodes = append(downNodes, n.Name)
-		}
-	}
-	return downNodes, lostExceptionsError(nodes, nil)
-}
-
-// VerifyNoExceptionIsLost returns an error if closing the older epoch would end any exceptions, like
-// [VerifyExceptionsSurvive]. It is stricter, because it also requires every node to report how many
-// of its exceptions would end. The nodes in exemptNodes do not have to report a count.
+// VerifyNoExceptionIsLost returns an error if closing the older epoch would end any exceptions, or if a node
+// does not report how many of its exceptions would end. The nodes in exemptNodes do not have to report a count.
 // needlessExemptions lists the exempt nodes that reported one anyway.
 func VerifyNoExceptionIsLost(ctx context.Context, node Node, exemptNodes []string) (needlessExemptions []string, err error) {
 	nodes, laggingNodes, err := waitForNodesToCatchUp(ctx, node)
@@ -52,8 +26,6 @@ func VerifyNoExceptionIsLost(ctx context.Context, node Node, exemptNodes []strin
 		switch {
 		case n.Role == "down":
 			reasons[n.Name] = i18n.Textf("%s (%s) is not responding", n.Name, n.Institution)
-		case n.AppliesProtocol == 0: // only the first release does not report its protocol
-			reasons[n.Name] = i18n.Textf("%s (%s) runs an old version that does not report affected exceptions", n.Name, n.Institution)
 		case slices.Contains(laggingNodes, n.Name):
 			reasons[n.Name] = i18n.Textf("%s (%s) has not caught up with the others", n.Name, n.Institution)
 		}

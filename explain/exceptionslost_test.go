@@ -31,8 +31,7 @@ func TestVerifyNoExceptionIsLost(t *testing.T) {
 		return &apiv1.StatusRow{Name: name, Institution: "of-" + name, Role: role, Size: size, ExceptionsLeftBehind: lostExceptions, AppliesProtocol: 7}
 	}
 	upNode, downNode, affectedNode := newStatus("n1", "leader", 9, 0), newStatus("n2", "down", 0, 0), newStatus("n3", "voter", 9, 1200)
-	oldNode, laggingNode := newStatus("n4", "voter", 9, 0), newStatus("n5", "follower", 4, 0)
-	oldNode.AppliesProtocol = 0
+	laggingNode := newStatus("n5", "follower", 4, 0)
 	for name, c := range map[string]struct {
 		responses          [][]*apiv1.StatusRow
 		exemptNodes        []string
@@ -44,7 +43,6 @@ func TestVerifyNoExceptionIsLost(t *testing.T) {
 		"a node that is down is exempt":                         {responses: [][]*apiv1.StatusRow{{upNode, downNode}}, exemptNodes: []string{"n2"}},
 		"a node that is up is exempt":                           {responses: [][]*apiv1.StatusRow{{upNode, downNode}}, exemptNodes: []string{"n1"}, wantError: []string{"n2 (of-n2)"}, needlessExemptions: []string{"n1"}},
 		"an unknown node is exempt":                             {responses: [][]*apiv1.StatusRow{{upNode, downNode}}, exemptNodes: []string{"n7"}, wantError: []string{`without: no node is named "n7"; the nodes are n1, n2`}},
-		"a node runs an older release":                          {responses: [][]*apiv1.StatusRow{{upNode, oldNode, downNode}}, wantError: []string{"n4 (of-n4) runs an old version that does not report affected exceptions", "--without n2 --without n4"}},
 		"a node has exceptions":                                 {responses: [][]*apiv1.StatusRow{{upNode, affectedNode, downNode}}, exemptNodes: []string{"n2"}, wantError: []string{"n3 (of-n3) has 1,200"}},
 		"an exempt node has exceptions":                         {responses: [][]*apiv1.StatusRow{{upNode, affectedNode}}, exemptNodes: []string{"n3"}, wantError: []string{"n3 (of-n3) has 1,200"}, needlessExemptions: []string{"n3"}},
 		"a lagging node catches up and then reports exceptions": {responses: [][]*apiv1.StatusRow{{upNode, laggingNode}, {upNode, newStatus("n5", "follower", 9, 3)}}, wantError: []string{"n5 (of-n5) has 3"}},

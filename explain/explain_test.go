@@ -53,6 +53,14 @@ func (*testNetwork) Protections(context.Context) ([]*apiv1.Protection, error) {
 
 func (n *testNetwork) RuleSets(context.Context) (*apiv1.RuleSetsResponse, error) { return n.sets, nil }
 
+func (*testNetwork) Complaint(_ context.Context, id string, _ uint64) (*apiv1.Complaint, error) {
+	return &apiv1.Complaint{Id: id, Listing: "7.0", Reporter: risk.ID{1}.String(), Ground: "not_me"}, nil
+}
+
+func (*testNetwork) ListingsOf(context.Context, string, []*apiv1.AskedToken) ([]*apiv1.Listing, error) {
+	return nil, nil
+}
+
 func (*testNetwork) RuleSource(_ context.Context, version uint32) ([]byte, error) {
 	if version == 1 {
 		return industry.Source, nil

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/rules"
 )
@@ -60,8 +59,6 @@ func factChanges(before, after []*rules.Declaration) (texts []Text) {
 type OwnRulesReader interface {
 	OwnRules(ctx context.Context, name string) (*apiv1.OwnRulesStatus, error)
 }
-
-var _ OwnRulesReader = (*client.Client)(nil)
 
 // OwnRulesOf returns the rules of the own set that an answer names, or nil if they cannot be read.
 func OwnRulesOf(ctx context.Context, c OwnRulesReader, answer *apiv1.CheckResponse) []*rules.Rule {

@@ -41,9 +41,6 @@ func Strings(texts []Text) []string {
 // FormatNumber formats a number with separators, as in 120,430.
 func FormatNumber[N ~int | ~int64 | ~uint64](n N) string { return i18n.Number(n) }
 
-// FormatCount formats a number with its noun, as in 1 rule or 23 rules.
-func FormatCount(n int, noun string) string { return i18n.Count(n, noun).String() }
-
 // pairText returns a text of which the caller has both languages. Neither is read as a format.
 func pairText(english, chinese string) Text { return i18n.Pair("%[1]s", "%[2]s", english, chinese) }
 

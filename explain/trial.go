@@ -152,7 +152,7 @@ func stoppedCount(result *apiv1.TrialResult) *apiv1.Count {
 	count := result.GetStopped().GetAll().GetAll()
 	return &apiv1.Count{
 		Payments: count.GetPayments(), Few: count.GetFew() + result.GetReach().GetQuiet(),
-		Incomplete: count.GetIncomplete() || len(result.GetBlind()) > 0, // nodes up to v0.6.0 set only the latter
+		Incomplete: count.GetIncomplete(),
 	}
 }
 

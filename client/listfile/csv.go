@@ -175,9 +175,6 @@ func Cells(line string, separator byte) []string {
 	return []string{line}
 }
 
-// SeparatorName returns the plural name of a separator for messages.
-func SeparatorName(separator byte) string { return separatorText(separator).String() }
-
 func separatorText(separator byte) i18n.Text {
 	switch separator {
 	case ';':

@@ -15,7 +15,6 @@ type DateOrder uint8
 const (
 	dayFirst DateOrder = 1 << iota
 	monthFirst
-	conflictingOrders = dayFirst | monthFirst
 )
 
 // dayAndMonth matches a date that begins with the day or the month.

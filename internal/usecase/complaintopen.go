@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"crypto/sha256"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -69,9 +68,6 @@ type ComplaintsOpened struct {
 type complaintSender interface {
 	client.SealingNode
 	client.HubNode
-}
-
-type complaintListingFinder interface {
 	LookupReporters(ctx context.Context, ids ...risk.ListingID) ([]string, error)
 }
 
@@ -122,17 +118,16 @@ func (r ComplaintOpening) distinctListings(ctx context.Context, node complaintSe
 		}
 		isSeen[id] = true
 	}
-	finder, canFind := node.(complaintListingFinder)
 	switch {
 	case len(listings) == 0:
 		return nil, problem.Errorf("listing: required; specify at least one")
 	case r.Route == ComplaintInFile && len(listings) > MaxComplaintsPerBatch:
 		return nil, problem.Usage.Errorf("request: a file can contain at most %d complaints; specify fewer listings, or omit --request",
 			MaxComplaintsPerBatch)
-	case r.Route == ComplaintInFile, len(listings) == 1, !canFind:
+	case r.Route == ComplaintInFile, len(listings) == 1:
 		return listings, nil
 	}
-	if _, err := finder.LookupReporters(ctx, listings...); err != nil && !errors.Is(err, errors.ErrUnsupported) {
+	if _, err := node.LookupReporters(ctx, listings...); err != nil {
 		return nil, err
 	}
 	return listings, nil

@@ -75,6 +75,8 @@ type ComplaintOutcome struct {
 
 type complaintAnswerer interface {
 	complaintSender
+	silenceCounter
+	WithdrawConcededHolds(ctx context.Context, complaint string) (*apiv1.WithdrawConcededHoldsResponse, error)
 	Complaint(ctx context.Context, id string, minLedgerSize uint64) (*apiv1.Complaint, error)
 	Complaints(ctx context.Context, filter *apiv1.ListComplaintsRequest, visit func(*apiv1.ListComplaintsResponse) error) (string, error)
 }
@@ -317,17 +319,12 @@ func (p *ComplaintStepsPlan) addOutcomes(ctx context.Context, result *ComplaintS
 	}
 }
 
-type complaintHoldWithdrawer interface {
-	WithdrawConcededHolds(ctx context.Context, complaint string) (*apiv1.WithdrawConcededHoldsResponse, error)
-}
-
 // withdrawHolds warns of a failure, which does not undo the concession. It then tries no further complaint.
 func (p *ComplaintStepsPlan) withdrawHolds(ctx context.Context, complaint string, warnings *Warnings) *apiv1.WithdrawConcededHoldsResponse {
-	node, hasHolds := p.node.(complaintHoldWithdrawer)
-	if !hasHolds || warnings.Has(ComplaintHoldsUnknown) {
+	if warnings.Has(ComplaintHoldsUnknown) {
 		return nil
 	}
-	holds, err := node.WithdrawConcededHolds(ctx, complaint)
+	holds, err := p.node.WithdrawConcededHolds(ctx, complaint)
 	if err != nil {
 		cause := i18n.Pair("%s", "%[2]s", err.Error(), problem.ChineseAlone(err))
 		warnings.addWithRemedy(ComplaintHoldsUnknown,

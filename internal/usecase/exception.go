@@ -7,8 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
@@ -59,8 +57,7 @@ func (r PutException) Plan(ctx context.Context, node exceptionNode) (_ *PutExcep
 		}
 	}
 	existing, _, err := node.OverridesWithoutListing(ctx, MaxExceptionsToRead)
-	isFirstRelease := status.Code(err) == codes.Unimplemented || status.Code(err) == codes.PermissionDenied
-	if err != nil && !isFirstRelease {
+	if err != nil {
 		return nil, err
 	}
 	plan := &PutExceptionPlan{Caveats: Caveats{NeedsSecondPerson: true}, PutException: r}

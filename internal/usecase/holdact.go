@@ -44,6 +44,7 @@ type HoldActPlan struct {
 }
 
 type holdActor interface {
+	EscrowOrders(ctx context.Context, filter *apiv1.ListEscrowOrdersRequest) ([]*apiv1.EscrowOrder, error)
 	AnswerHold(ctx context.Context, request *apiv1.AnswerHoldRequest) (*apiv1.Hold, error)
 	ChangeHold(ctx context.Context, request *apiv1.ChangeHoldRequest) (*apiv1.Hold, error)
 }
@@ -169,19 +170,14 @@ func (r HoldAct) explain(err error) error {
 	return err
 }
 
-type holdEscrowReader interface {
-	EscrowOrders(ctx context.Context, filter *apiv1.ListEscrowOrdersRequest) ([]*apiv1.EscrowOrder, error)
-}
-
 // HoldEscrowWarnings warns if an escrow has already paid the merchant or the buyer for the order of a received
 // hold. That is no error, because the money can be recovered from the merchant's balance. There are no
 // warnings if the node cannot read escrows.
 func HoldEscrowWarnings(ctx context.Context, node holdActor, hold *apiv1.Hold) (warnings Warnings) {
-	escrows, hasEscrows := node.(holdEscrowReader)
-	if !hasEscrows || !hold.Received {
+	if !hold.Received {
 		return nil
 	}
-	orders, err := escrows.EscrowOrders(ctx, &apiv1.ListEscrowOrdersRequest{Order: hold.Order})
+	orders, err := node.EscrowOrders(ctx, &apiv1.ListEscrowOrdersRequest{Order: hold.Order})
 	if err != nil || len(orders) == 0 {
 		return nil
 	}

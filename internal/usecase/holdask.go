@@ -41,7 +41,7 @@ type HoldRequestPlan struct {
 type holdAsker interface {
 	holdMerchantHasher
 	Partners(ctx context.Context) ([]*apiv1.Partner, error)
-	AskHold(ctx context.Context, request *apiv1.AskHoldRequest) (*apiv1.Hold, error)
+	AskHolds(ctx context.Context, requests []*apiv1.AskHoldRequest) ([]*apiv1.Hold, error)
 }
 
 type holdMerchantHasher interface {
@@ -77,17 +77,8 @@ func (p *HoldRequestPlan) Apply(ctx context.Context) (*apiv1.Hold, Warnings, err
 	return hold, HoldMerchantWarnings(ctx, p.node, HoldWithMerchant{Hold: hold, Merchant: p.Order.Merchant}), nil
 }
 
-// holdBatchAsker also works with nodes that are too old to record a merchant.
-type holdBatchAsker interface {
-	AskHolds(ctx context.Context, requests []*apiv1.AskHoldRequest) ([]*apiv1.Hold, error)
-}
-
 func (p *HoldRequestPlan) send(ctx context.Context) (*apiv1.Hold, error) {
-	node, takesBatches := p.node.(holdBatchAsker)
-	if !takesBatches {
-		return p.node.AskHold(ctx, p.Order)
-	}
-	holds, err := node.AskHolds(ctx, []*apiv1.AskHoldRequest{p.Order})
+	holds, err := p.node.AskHolds(ctx, []*apiv1.AskHoldRequest{p.Order})
 	if err != nil {
 		return nil, err
 	}
@@ -143,7 +134,7 @@ func HoldMerchantWarnings(ctx context.Context, node holdMerchantHasher, holds ..
 	}
 	if unrecorded > 0 {
 		warnings.add(HoldMerchantNotRecorded, i18n.Textf(
-			"the merchant is not recorded for %s, because the original request specified no merchant, or your node runs an older release",
+			"the merchant is not recorded for %s, because the original request specified no merchant",
 			i18n.Count(unrecorded, "hold")))
 	}
 	orders, err := holdOrdersOfOtherMerchants(ctx, node, toCompare)

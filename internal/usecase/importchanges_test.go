@@ -5,6 +5,7 @@ package usecase_test
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -17,11 +18,11 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// watchedNode counts an import's exports, and can answer comparisons as a node of v0.8.0 does.
+// watchedNode counts an import's exports, and can fail its comparisons.
 type watchedNode struct {
 	*client.Client
-	isOld   bool
-	exports int
+	failsComparison bool
+	exports         int
 }
 
 func (n *watchedNode) PrepareImport(ctx context.Context, im *client.Importer, reporter risk.ID) error {
@@ -36,11 +37,10 @@ func (n *watchedNode) ExportByReporter(ctx context.Context, reporter risk.ID, en
 }
 
 func (n *watchedNode) CompareReports(ctx context.Context, c *risk.Comparison) (risk.ComparisonResult, error) {
-	result, err := n.Client.CompareReports(ctx, c)
-	if n.isOld {
-		result.Differences = nil
+	if n.failsComparison {
+		return risk.ComparisonResult{}, errors.New("the node is busy")
 	}
-	return result, err
+	return n.Client.CompareReports(ctx, c)
 }
 
 func (l *lister) applyAt(node *watchedNode, request usecase.Import) usecase.ImportResult {
@@ -75,8 +75,8 @@ func TestPreview(t *testing.T) {
 		if dry.Accepted != 6 || dry.Unchanged != 1 || dry.Revised+dry.Extended+dry.Rejected != 0 || dry.CanUndo {
 			t.Errorf("the dry run's result: %+v", dry.ImportResult)
 		}
-		if old := l.applyAt(&watchedNode{Client: l.c, isOld: true}, request); old.Changes != nil || !old.Warnings.Has(usecase.WarnNotCompared) {
-			t.Errorf("an older node has predicted %+v", old.Changes)
+		if got := l.applyAt(&watchedNode{Client: l.c, failsComparison: true}, request); got.Changes != nil || !got.Warnings.Has(usecase.WarnNotCompared) {
+			t.Errorf("a failed comparison has predicted %+v", got.Changes)
 		}
 		l.wantChanges(l.applyAsPreviewed(request), want)
 	})
@@ -115,11 +115,11 @@ func TestAWonAppealStaysWon(t *testing.T) {
 	for i, test := range []struct {
 		name, titles, row string // the row has the merchant and the phone as arguments
 		nextRow, nextFile string
-		isOld             bool
+		failsComparison   bool
 	}{
 		{name: "the phone is second", titles: "商户号,手机号", row: "%s,%s"},
 		{name: "the phone is first", titles: "手机号,商户号", row: "%[2]s,%[1]s"},
-		{name: "an older node", titles: "手机号,商户号", row: "%[2]s,%[1]s", isOld: true},
+		{name: "the comparison fails", titles: "手机号,商户号", row: "%[2]s,%[1]s", failsComparison: true},
 		{name: "a later fraud", titles: "手机号,商户号,occurred_to", row: "%[2]s,%[1]s,2026-01-01", nextRow: "%[2]s,%[1]s,2026-02-01"},
 		{name: "a renamed file", titles: "商户号,手机号", row: "%s,%s", nextFile: "renamed.csv"},
 		{name: "another cell changes", titles: "商户号,手机号,device", row: "%s,%s,first", nextRow: "%s,%s,second"},
@@ -134,7 +134,7 @@ func TestAWonAppealStaysWon(t *testing.T) {
 				request := l.file(cmp.Or(test.nextFile, "fraud.csv"), test.titles, fmt.Sprintf(cmp.Or(test.nextRow, test.row), merchant, phone))
 				request.HasChosenExpiry = true
 				must(t, request.Template.Set("expires", l.inDays(days)))
-				result := l.applyAt(&watchedNode{Client: l.c, isOld: test.isOld}, request)
+				result := l.applyAt(&watchedNode{Client: l.c, failsComparison: test.failsComparison}, request)
 				l.wantUnlisted(risk.KindPhone, phone)
 				namesCell := func(w usecase.Warning) bool {
 					return w.Kind == usecase.WarnCleared && strings.HasPrefix(w.Text.String(), `line 2, column "手机号"`)

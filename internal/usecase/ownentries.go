@@ -28,7 +28,7 @@ type OwnEntry struct {
 }
 
 // FindOwnEntries returns the institution's entries in force for identifiers, exceptions first. It returns
-// none if the caller may not read private lists, or if the node is too old to have them.
+// none if the caller may not read private lists.
 func FindOwnEntries(ctx context.Context, node *client.Client, kind risk.Kind, values ...string) (found []OwnEntry, err error) {
 	wanted := wantedEntries{}
 	for _, value := range values {
@@ -39,7 +39,7 @@ func FindOwnEntries(ctx context.Context, node *client.Client, kind risk.Kind, va
 		wanted.add(value, subject)
 	}
 	listed, err := findListEntries(ctx, node, wanted)
-	if code := status.Code(err); code == codes.PermissionDenied || code == codes.Unimplemented {
+	if status.Code(err) == codes.PermissionDenied {
 		return nil, nil
 	}
 	if err != nil {
@@ -66,8 +66,7 @@ func (w wantedEntries) add(value string, subject *apiv1.Subject) wantedEntries {
 	return w
 }
 
-// findListEntries returns the wanted entries of each import, even if an exception hides them. It reads the imports'
-// tokens itself, because a node of v0.7.0 ignores the filter.
+// findListEntries returns the wanted entries of each import, even if an exception hides them.
 func findListEntries(ctx context.Context, node *client.Client, wanted wantedEntries) (found []OwnEntry, err error) {
 	request := &apiv1.ListOwnListsRequest{}
 	if len(wanted) <= 2*risk.MaxTokenLookups { // the limit of the node's filter

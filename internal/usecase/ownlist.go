@@ -74,12 +74,9 @@ func (p *ImportPlan) applyOnlyHere(ctx context.Context, importer *client.Importe
 	}
 	response, err := node.ImportOwnList(ctx, head, list.parts)
 	if err != nil {
-		return ImportResult{Warnings: result.Warnings}, p.request.explainOldNode(err)
+		return ImportResult{Warnings: result.Warnings}, err
 	}
 	result.OwnList = &OwnListResult{response.Changed, response.LaggingNodes}
-	if head.Sync {
-		result.HeldBack = cmp.Or(list.requireReplaced(response.Lists), result.HeldBack)
-	}
 	return result, nil
 }
 
@@ -135,18 +132,8 @@ func (p *ImportPlan) holdBackOwnList(list *ownList, read *ImportResult) error {
 	return read.HeldBack
 }
 
-// requireReplaced notices a node of v0.4.0, which replaces only imports with exactly the same kinds.
-func (l *ownList) requireReplaced(inForce []*apiv1.OwnList) error {
-	for _, old := range l.earlierImports() {
-		if slices.ContainsFunc(inForce, func(other *apiv1.OwnList) bool { return other.Id == old.Id }) {
-			return problem.Errorf("sync: the import %s stays in force, because your node runs an earlier version; upgrade it and import the file again, or run risknet list undo %s", old.Id, old.Id)
-		}
-	}
-	return nil
-}
-
 // RequireRestorable returns an error if an undo could not bring back what an import has replaced. The node
-// refuses such an undo too, but not in a dry run, and not up to v0.5.0.
+// refuses such an undo too, but not in a dry run.
 func RequireRestorable(ctx context.Context, node *client.Client, undone *apiv1.OwnList) error {
 	isInForce := func(g *apiv1.OwnListGroup) bool { return g.ExpiresAtMs > wallclock.Now().UnixMilli() }
 	for _, id := range undone.Replaces {
@@ -155,7 +142,7 @@ func RequireRestorable(ctx context.Context, node *client.Client, undone *apiv1.O
 		switch {
 		case status.Code(err) == codes.NotFound || err == nil && hasExpired:
 			return listname.UnrestorableError(undone.Id, id)
-		case err != nil && status.Code(err) != codes.Unimplemented:
+		case err != nil:
 			return err
 		}
 	}

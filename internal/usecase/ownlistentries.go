@@ -8,12 +8,11 @@ import (
 	"slices"
 
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/format/listname"
+	"github.com/risknet/risknet/internal/listing/optional"
 	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/risk"
 )
@@ -75,6 +74,8 @@ func newOwnList(node *client.Client, source listname.Source, before []*apiv1.Own
 		currentTokens: map[risk.Token]risk.Token{}, accountCards: map[risk.Token]risk.Token{},
 	}
 }
+
+var _ optional.StagingExporter = (*ownList)(nil)
 
 // StagesReports tells the importer to run the size guard after the reports, which Export depends on.
 func (l *ownList) StagesReports() {}
@@ -214,7 +215,7 @@ func (l *ownList) canCompare(old *apiv1.OwnList) bool {
 	return slices.Contains(l.epochs, old.Epoch) && len(kinds) == len(l.claims) && !l.hasPlainTokens
 }
 
-// uncomparedEntries counts those that cannot be compared, or are at a node that does not show them.
+// uncomparedEntries counts those that cannot be compared.
 func (l *ownList) uncomparedEntries() (count int) {
 	for _, old := range l.earlierImports() {
 		if !l.compared[old.Id] {
@@ -263,9 +264,6 @@ func (l *ownList) Export(ctx context.Context, _ bool, visit func(*apiv1.Listing)
 // groupsOf returns the groups of an import that are in force, and whose kind the file has.
 func (l *ownList) groupsOf(ctx context.Context, old *apiv1.OwnList) ([]*apiv1.OwnListGroup, error) {
 	groups, err := readGroups(ctx, l.node, old.Id)
-	if status.Code(err) == codes.Unimplemented {
-		return nil, nil
-	}
 	l.compared[old.Id] = true
 	l.readDateGroups(groups)
 	now := wallclock.Now().UnixMilli()

@@ -96,11 +96,3 @@ func (r *Import) ownAdvice() string {
 	}
 	return r.Here.String()
 }
-
-// explainOldNode replaces the error of a node of v0.4.0, which takes the name of a list for a wrong advice.
-func (r *Import) explainOldNode(err error) error {
-	if r.NamedList != "" && problem.FieldOf(err) == "advice" {
-		return problem.Errorf("endpoint: your node runs an earlier version, which has no named lists; upgrade it first")
-	}
-	return err
-}

@@ -14,8 +14,9 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// TrialNode runs trials. For an own set, it should also have the client's OwnRules method.
+// TrialNode runs trials.
 type TrialNode interface {
+	explain.OwnRulesReader
 	AskTrial(context.Context, *apiv1.TryRulesRequest) (*apiv1.TrialResult, error)
 	RuleSets(context.Context) (*apiv1.RuleSetsResponse, error)
 	RuleSource(context.Context, uint32) ([]byte, error)
@@ -61,8 +62,8 @@ func activeSourceOrNil(ctx context.Context, node TrialNode, isOwn bool) (source 
 		if sets, _ := node.RuleSets(ctx); sets.GetActive() != 0 {
 			source, _ = node.RuleSource(ctx, sets.Active)
 		}
-	} else if reader, ok := node.(explain.OwnRulesReader); ok {
-		status, _ := reader.OwnRules(ctx, "")
+	} else {
+		status, _ := node.OwnRules(ctx, "")
 		source = status.GetSource()
 	}
 	return source

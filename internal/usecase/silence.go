@@ -2,7 +2,6 @@ package usecase
 
 import (
 	"context"
-	"errors"
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/i18n"
@@ -33,7 +32,6 @@ func silenceWarnings(ctx context.Context, node any, correction risk.Correction) 
 	}
 	count, err := counter.CountSilenced(ctx, correction)
 	switch {
-	case errors.Is(err, errors.ErrUnsupported):
 	case err != nil:
 		warnings.add(SilenceUnknown, i18n.Textf("cannot tell whether your other listings would still stop payments: %s", CauseText(err)))
 	case count > 0 && correction.Reason == risk.LiftWithdrawn:

@@ -37,7 +37,7 @@ func (p *ImportPlan) addSingleEntry(ctx context.Context, list *ownList, read *Im
 	}
 	response, err := list.node.ImportOwnList(ctx, head, list.parts)
 	if err != nil {
-		return ImportResult{}, p.request.explainOldNode(err)
+		return ImportResult{}, err
 	}
 	result.OwnList = &OwnListResult{response.Changed, response.LaggingNodes}
 	return result, nil

@@ -94,7 +94,7 @@ func (p *ImportPlan) runFileUrgently(ctx context.Context, importer *client.Impor
 	return result, unconfirmedError(result.OwnList)
 }
 
-// readBlocks returns the list's earlier blocks. It ignores errors, because the node may be too old for own lists.
+// readBlocks returns the list's earlier blocks. It ignores errors, because they must not delay an urgent import.
 func (u *urgentImport) readBlocks(ctx context.Context) []*apiv1.OwnList {
 	lists, _ := u.node.OwnLists(ctx)
 	lists = slices.DeleteFunc(lists, func(l *apiv1.OwnList) bool { return listname.Parse(l.Source).Name != u.name })

@@ -124,7 +124,7 @@ func (u *urgentReport) removeObsoleteBlocks(ctx context.Context, result *ImportR
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), blockTimeout)
 	defer cancel()
 	lists, err := u.block.find(ctx)
-	if err != nil && u.list != nil { // without a block, the node may just be too old for own lists
+	if err != nil && u.list != nil {
 		lists = []*apiv1.OwnList{u.list.OwnList}
 	}
 	for _, list := range lists {

@@ -1,7 +1,6 @@
 package holds
 
 import (
-	"context"
 	"net/url"
 	"slices"
 	"strconv"
@@ -14,16 +13,6 @@ import (
 	"github.com/risknet/risknet/fields"
 	"github.com/risknet/risknet/internal/usecase"
 )
-
-// escrowNode is the part of the node API that the escrow page uses.
-type escrowNode interface {
-	Escrows(ctx context.Context, id string) ([]*apiv1.Escrow, error)
-	EscrowOrders(ctx context.Context, filter *apiv1.ListEscrowOrdersRequest) ([]*apiv1.EscrowOrder, error)
-	EscrowNotice(ctx context.Context, request *apiv1.GetEscrowNoticeRequest) (string, error)
-	ChangeEscrow(ctx context.Context, request *apiv1.ChangeEscrowRequest) (*apiv1.Escrow, error)
-}
-
-var _ escrowNode = (*client.Client)(nil)
 
 // escrowView is the escrow page. In an escrow, an acquirer withholds payment for a merchant's
 // orders until delivery. The API calls an order "kept" while its money is withheld.
@@ -49,29 +38,25 @@ const escrowOrdersPerPage = 100
 
 var errNoEscrow = web.Errorf("id: escrow not found; select one under Escrows")
 
-func (h *Handlers) escrowFromURL(pc *web.Page) (escrowNode, *apiv1.Escrow, error) {
-	node, hasEscrows := h.Node.(escrowNode)
-	if !hasEscrows {
-		return nil, nil, errNoEscrow
-	}
-	list, err := node.Escrows(pc.Context(), pc.PathValue("id"))
+func (h *Handlers) escrowFromURL(pc *web.Page) (*apiv1.Escrow, error) {
+	list, err := h.Node.Escrows(pc.Context(), pc.PathValue("id"))
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	if len(list) == 0 {
-		return nil, nil, errNoEscrow
+		return nil, errNoEscrow
 	}
-	return node, list[0], nil
+	return list[0], nil
 }
 
 func (h *Handlers) escrowPage(pc *web.Page) error { return h.showEscrow(pc, nil) }
 
 func (h *Handlers) showEscrow(pc *web.Page, formErr error) error {
-	node, record, err := h.escrowFromURL(pc)
+	record, err := h.escrowFromURL(pc)
 	if err != nil {
 		return err
 	}
-	orders, err := node.EscrowOrders(pc.Context(), &apiv1.ListEscrowOrdersRequest{Id: record.Id})
+	orders, err := h.Node.EscrowOrders(pc.Context(), &apiv1.ListEscrowOrdersRequest{Id: record.Id})
 	if err != nil {
 		return err
 	}
@@ -84,7 +69,7 @@ func (h *Handlers) showEscrow(pc *web.Page, formErr error) error {
 		CanDecide:    h.CanWrite() && (escrow.NeedsDecision(record, now) || escrow.ExpiresSoon(record, now)),
 		HasExcess:    slices.ContainsFunc(record.Sums, func(sum *apiv1.EscrowSum) bool { return sum.Excess > 0 }),
 	}
-	if page.Notice, err = node.EscrowNotice(pc.Context(), &apiv1.GetEscrowNoticeRequest{
+	if page.Notice, err = h.Node.EscrowNotice(pc.Context(), &apiv1.GetEscrowNoticeRequest{
 		Id:       record.Id,
 		Language: pc.Translate("en"),
 	}); err != nil {
@@ -139,10 +124,6 @@ func (h *Handlers) decideEscrow(pc *web.Page) error {
 }
 
 func (h *Handlers) planSubmittedDecision(pc *web.Page) (request usecase.EscrowDecision, _ *usecase.EscrowDecisionPlan, err error) {
-	node, hasEscrows := h.Node.(escrowNode)
-	if !hasEscrows {
-		return request, nil, errNoEscrow
-	}
 	form := pc.PostForm
 	request = usecase.EscrowDecision{EscrowID: pc.PathValue("id"), Decision: form.Get("decision"), Reason: form.Get("words")}
 	if request.UntilMs, err = client.ParseUntil(form.Get("until")); err != nil {
@@ -150,6 +131,6 @@ func (h *Handlers) planSubmittedDecision(pc *web.Page) (request usecase.EscrowDe
 	}
 	request.Seen = &usecase.EscrowWithheld{Amounts: form.Get("open")}
 	request.Seen.Orders, _ = strconv.Atoi(form.Get("kept")) // without a number, the user has seen no order
-	plan, err := request.Plan(pc.Context(), node)
+	plan, err := request.Plan(pc.Context(), h.Node)
 	return request, plan, err
 }

@@ -69,7 +69,7 @@ func (h *Handlers) planSubmittedOrders(pc *web.Page) (*usecase.EscrowOrdersPlan,
 	if err != nil {
 		return nil, nil, err
 	}
-	_, record, err := h.escrowFromURL(pc)
+	record, err := h.escrowFromURL(pc)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -39,12 +39,10 @@ func newEscrowRow(pc *web.Page, record *apiv1.Escrow) escrowRow {
 
 func (h *Handlers) escrowsPage(pc *web.Page) error { return h.showEscrows(pc, nil) }
 
-func (h *Handlers) showEscrows(pc *web.Page, formErr error) (err error) {
-	var records []*apiv1.Escrow
-	if node, hasEscrows := h.Node.(escrowNode); hasEscrows {
-		if records, err = node.Escrows(pc.Context(), ""); err != nil {
-			return err
-		}
+func (h *Handlers) showEscrows(pc *web.Page, formErr error) error {
+	records, err := h.Node.Escrows(pc.Context(), "")
+	if err != nil {
+		return err
 	}
 	table := web.NewTable(pc, "escrows", records)
 	if err := table.SelectPage(web.RowsPerPage); err != nil {

@@ -57,7 +57,7 @@ func (h *Handlers) newHoldGroupView(pc *web.Page, id string, values url.Values) 
 	if first.Received {
 		page.Summary = pc.Translate("%s has asked you to hold a group of orders from one merchant. Orders: %d.", first.Partner, len(group))
 	}
-	if _, canAnswer := h.Node.(usecase.HoldGroupNode); !canAnswer || !h.CanWrite() {
+	if !h.CanWrite() {
 		return page, nil
 	}
 	page.Forms = holdGroupForms(pc.Locale, group, values)
@@ -102,8 +102,7 @@ func (h *Handlers) answerHoldGroup(pc *web.Page) error {
 	form := pc.PostForm
 	count, countErr := strconv.ParseUint(form.Get("count"), 10, 32)
 	amount, amountErr := strconv.ParseInt(form.Get("amount"), 10, 64)
-	node, canAnswer := h.Node.(usecase.HoldGroupNode)
-	if !canAnswer || countErr != nil || amountErr != nil || count == 0 {
+	if countErr != nil || amountErr != nil || count == 0 {
 		return web.ErrUnreadableForm
 	}
 	request := usecase.HoldGroupAnswer{
@@ -114,7 +113,7 @@ func (h *Handlers) answerHoldGroup(pc *web.Page) error {
 		Count:  uint32(count),
 		Amount: amount,
 	}
-	plan, err := request.Plan(pc.Context(), node)
+	plan, err := request.Plan(pc.Context(), h.Node)
 	if err != nil {
 		return err
 	}

@@ -132,8 +132,6 @@ func (h *Handlers) findHolds(pc *web.Page) (holds []*apiv1.Hold, isPartial bool,
 		if len(holds) == MaxPartnerRecords {
 			return web.ErrLimitReached
 		}
-		// Waits explains why the last message is undelivered.
-		hold.WaitsInChinese = cmp.Or(hold.WaitsInChinese, web.TranslatePartnerFault(hold.Waits))
 		holds = append(holds, hold)
 		return nil
 	})

@@ -63,8 +63,6 @@ func (h *Handlers) findWarnings(pc *web.Page) (warnings []*apiv1.OrderWarning, i
 		case len(warnings) == MaxPartnerRecords:
 			return web.ErrLimitReached
 		}
-		// Translate the reason why the warning is still undelivered.
-		warning.WaitsInChinese = cmp.Or(warning.WaitsInChinese, web.TranslatePartnerFault(warning.Waits))
 		warnings = append(warnings, warning)
 		return nil
 	})

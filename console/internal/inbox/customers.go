@@ -1,7 +1,6 @@
 package inbox
 
 import (
-	"context"
 	"errors"
 	"net/http"
 	"net/url"
@@ -75,29 +74,6 @@ func (h *Handlers) readCustomers(pc *web.Page, kind risk.Kind) (client.Identifie
 	return identifiers, tokens, err
 }
 
-// linkNode is the part of the node API for links. A merchant reported for fraud may move to another
-// acquirer and get a new merchant number. A link ties that number to the original fraud case. The
-// new acquirer confirms the merchant's identity, and the hub then records the link.
-//
-// linkNode is not part of [web.Node], so that implementations of Node from earlier releases stay valid.
-type linkNode interface {
-	AnswerLink(ctx context.Context, id, answer string) (*apiv1.MerchantLink, error)
-	// EnterLink records the link that an acquirer requested. Only the hub may call it.
-	EnterLink(ctx context.Context, id string) (*apiv1.MerchantLink, error)
-	RefuseLink(ctx context.Context, id, reason string) (*apiv1.MerchantLink, error)
-	// ReadWatched parses a table of customers to watch, including any company credit codes.
-	ReadWatched(
-		ctx context.Context,
-		kind risk.Kind,
-		rows *client.RowReader,
-		exact bool,
-		reject func(line int, err error),
-	) ([]risk.TokenLookup, *client.CreditCodes, error)
-	WatchCreditCodes(ctx context.Context, list *client.CreditCodes) ([]*apiv1.MerchantLink, client.IdentifiersByToken, error)
-}
-
-var _ linkNode = (*client.Client)(nil)
-
 // linkChoices returns the decision buttons for a link's inbox entry.
 func linkChoices(l web.Locale, link *apiv1.MerchantLink) (choices []web.Option) {
 	yes := web.Option{Value: "yes", Text: l.Translate("Yes, it belongs to the case")}
@@ -124,18 +100,14 @@ func linkChoices(l web.Locale, link *apiv1.MerchantLink) (choices []web.Option) 
 
 // decideMerchantLink handles a click on one of the buttons from [linkChoices].
 func (h *Handlers) decideMerchantLink(pc *web.Page) error {
-	node, hasLinks := h.Node.(linkNode)
-	if !hasLinks {
-		return web.ErrPageNotFound
-	}
 	var err error
 	switch id, choice := pc.PathValue("id"), pc.PostForm.Get("choice"); choice {
 	case "yes", "no":
-		_, err = node.AnswerLink(pc.Context(), id, choice)
+		_, err = h.Node.AnswerLink(pc.Context(), id, choice)
 	case "enter":
-		_, err = node.EnterLink(pc.Context(), id)
+		_, err = h.Node.EnterLink(pc.Context(), id)
 	default:
-		_, err = node.RefuseLink(pc.Context(), id, choice)
+		_, err = h.Node.RefuseLink(pc.Context(), id, choice)
 	}
 	if err != nil {
 		return err
@@ -147,10 +119,6 @@ func (h *Handlers) decideMerchantLink(pc *web.Page) error {
 // to the node, and shows the inbox. It ignores invalid lines in the form, because the caller has
 // already handled them.
 func (h *Handlers) watchCreditCodes(pc *web.Page, page *View) error {
-	node, hasLinks := h.Node.(linkNode)
-	if !hasLinks {
-		return h.Show(pc, http.StatusOK, page)
-	}
 	var err error
 	list := &client.CreditCodes{}
 	if pc.PostForm.Get("none") == "" {
@@ -158,11 +126,11 @@ func (h *Handlers) watchCreditCodes(pc *web.Page, page *View) error {
 		rows, err = client.SubjectRows(strings.NewReader(pc.PostForm.Get("values")), risk.KindMerchant,
 			client.RowOptions{Format: client.FormatValues, Guess: true})
 		if err == nil {
-			_, list, err = node.ReadWatched(pc.Context(), risk.KindMerchant, rows, false, func(int, error) {})
+			_, list, err = h.Node.ReadWatched(pc.Context(), risk.KindMerchant, rows, false, func(int, error) {})
 		}
 	}
 	if err == nil {
-		_, _, err = node.WatchCreditCodes(pc.Context(), list)
+		_, _, err = h.Node.WatchCreditCodes(pc.Context(), list)
 	}
 	// list.Unreadable is the number of credit codes that could not be parsed.
 	page.Error = pc.ExplainError(err)

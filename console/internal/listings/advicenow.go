@@ -3,25 +3,15 @@ package listings
 import (
 	"bytes"
 	"cmp"
-	"context"
 	"slices"
 	"time"
 
 	"google.golang.org/protobuf/proto"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/risk"
 )
-
-// previewNode is optional, because web.Node is released.
-type previewNode interface {
-	PreviewAdvice(ctx context.Context, subject *apiv1.Subject) (*apiv1.PreviewAdviceResponse, error)
-	Escrows(ctx context.Context, id string) ([]*apiv1.Escrow, error)
-}
-
-var _ previewNode = (*client.Client)(nil)
 
 // AdviceNow is how each page about a subject begins.
 type AdviceNow struct {
@@ -35,11 +25,7 @@ type AdviceNow struct {
 // affects payments, the verdict describes those of the subject's listings that concern only onboarding.
 func (h *Handlers) ReadAdviceNow(pc *web.Page, subject *apiv1.Subject, listings ...*apiv1.Listing) AdviceNow {
 	now := AdviceNow{Verdict: web.Verdict{Badge: "?", Text: pc.Translate("Your node cannot determine the current advice.")}}
-	node, canPreview := h.Node.(previewNode)
-	if !canPreview {
-		return now
-	}
-	if preview, err := h.previewAdvice(pc, node, subject); err != nil {
+	if preview, err := h.previewAdvice(pc, subject); err != nil {
 		now.Explanation = pc.ExplainError(err).Text
 	} else {
 		now.Verdict = describePreview(pc, subject.Kind, preview)
@@ -52,7 +38,7 @@ func (h *Handlers) ReadAdviceNow(pc *web.Page, subject *apiv1.Subject, listings 
 	if subject.Kind != risk.KindMerchant.String() || h.Role == web.RoleAuditor {
 		return now
 	}
-	escrows, err := node.Escrows(pc.Context(), "")
+	escrows, err := h.Node.Escrows(pc.Context(), "")
 	if err != nil {
 		now.Error = pc.ExplainError(err)
 	}
@@ -72,9 +58,9 @@ var unlistedScopes = map[string]*apiv1.Scope{
 }
 
 // previewAdvice takes the scope of an address or domain from its listings, because a page's URL has none.
-func (h *Handlers) previewAdvice(pc *web.Page, node previewNode, subject *apiv1.Subject) (*apiv1.PreviewAdviceResponse, error) {
+func (h *Handlers) previewAdvice(pc *web.Page, subject *apiv1.Subject) (*apiv1.PreviewAdviceResponse, error) {
 	if unlistedScopes[subject.Kind] == nil {
-		return node.PreviewAdvice(pc.Context(), subject)
+		return h.Node.PreviewAdvice(pc.Context(), subject)
 	}
 	listings, err := h.Node.ListingsOf(pc.Context(), subject.Kind, subject.Tokens)
 	if err != nil {
@@ -89,7 +75,7 @@ func (h *Handlers) previewAdvice(pc *web.Page, node previewNode, subject *apiv1.
 			}
 		}
 	}
-	return node.PreviewAdvice(pc.Context(), scoped)
+	return h.Node.PreviewAdvice(pc.Context(), scoped)
 }
 
 func describePreview(pc *web.Page, kind string, preview *apiv1.PreviewAdviceResponse) web.Verdict {

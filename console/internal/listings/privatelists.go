@@ -2,24 +2,15 @@ package listings
 
 import (
 	"cmp"
-	"context"
 	"net/http"
 	"slices"
 	"strings"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/internal/format/listname"
 )
-
-// privateListsNode is optional, because web.Node is released.
-type privateListsNode interface {
-	OwnLists(ctx context.Context) ([]*apiv1.OwnList, error)
-}
-
-var _ privateListsNode = (*client.Client)(nil)
 
 // privateListRow is one import.
 type privateListRow struct {
@@ -30,12 +21,10 @@ type privateListRow struct {
 }
 
 // privateListsPage shows the largest lists first, so that single entries cannot bury them.
-func (h *Handlers) privateListsPage(pc *web.Page) (err error) {
-	var lists []*apiv1.OwnList
-	if node, ok := h.Node.(privateListsNode); ok {
-		if lists, err = node.OwnLists(pc.Context()); err != nil {
-			return err
-		}
+func (h *Handlers) privateListsPage(pc *web.Page) error {
+	lists, err := h.Node.OwnLists(pc.Context())
+	if err != nil {
+		return err
 	}
 	network, err := h.Node.Network(pc.Context())
 	if err != nil {

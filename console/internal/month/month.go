@@ -106,16 +106,12 @@ const networkCountsMaxAge = 5 * time.Minute
 // function waits up to the given timeout, then returns the counts and their timestamp. The timestamp
 // is zero until the first count has finished. If counting fails, the counts are empty.
 func (h *Handlers) startCountingNetworkActivity(month string) func(time.Duration) ([]figures.RiskStatistic, int64) {
-	node, ok := h.Node.(client.RiskNode)
-	if !ok {
-		return func(time.Duration) ([]figures.RiskStatistic, int64) { return nil, 1 }
-	}
 	cached, _ := h.monthCounts.LoadOrStore(month, &memo.BackgroundValue[[]figures.RiskStatistic]{})
 	return cached.(*memo.BackgroundValue[[]figures.RiskStatistic]).Refresh(networkCountsMaxAge, h.Tasks.Running.Go,
 		func() ([]figures.RiskStatistic, error) {
 			ctx, cancel := context.WithTimeout(h.Tasks.Context, web.RequestTimeout)
 			defer cancel()
-			counts, _ := client.RiskStatistics(ctx, node, month) // only exports and the printable page show this error
+			counts, _ := client.RiskStatistics(ctx, h.Node, month) // only exports and the printable page show this error
 			return counts, nil
 		})
 }
@@ -124,8 +120,8 @@ func (h *Handlers) startCountingNetworkActivity(month string) func(time.Duration
 // for exports and the printable page.
 func (h *Handlers) readMonthWithCounts(pc *web.Page) (*figures.Month, error) {
 	m, err := h.readSelectedMonth(pc)
-	if node, ok := h.Node.(client.RiskNode); ok && err == nil {
-		m.Known, err = client.RiskStatistics(pc.Context(), node, m.Name) // Known holds the network's own counts
+	if err == nil {
+		m.Known, err = client.RiskStatistics(pc.Context(), h.Node, m.Name) // Known holds the network's own counts
 	}
 	return m, err
 }

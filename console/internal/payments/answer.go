@@ -93,10 +93,8 @@ func (h *Handlers) NewAnswerView(pc *web.Page, response *apiv1.CheckResponse, su
 	}
 	rulesByID := ruleSet{}
 	maps.Copy(rulesByID, h.cachedRuleSet(pc, view.RulesVersion))
-	if reader, ok := h.Node.(explain.OwnRulesReader); ok { // web.Node is released, so it cannot grow
-		for _, rule := range explain.OwnRulesOf(pc.Context(), reader, response) {
-			rulesByID[rule.ID] = rule
-		}
+	for _, rule := range explain.OwnRulesOf(pc.Context(), h.Node, response) {
+		rulesByID[rule.ID] = rule
 	}
 	for _, r := range view.Answer.Reasons {
 		reason := reasonView{

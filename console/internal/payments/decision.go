@@ -599,21 +599,11 @@ func PaymentAmount(l web.Locale, d *apiv1.Decision) string {
 // without them.
 const refusalsTimeout = 3 * time.Second
 
-type refusalCounter interface {
-	CountRefusals(context.Context, *apiv1.CountRefusalsRequest) (*apiv1.RefusalsResult, error)
-}
-
-var _ refusalCounter = (*client.Client)(nil)
-
 // CountRefusals fetches statistics on refused payments. It returns nil on error or timeout.
 func CountRefusals(pc *web.Page, request *apiv1.CountRefusalsRequest) *apiv1.RefusalsResult {
-	node, ok := pc.Session.Node.(refusalCounter)
-	if !ok {
-		return nil
-	}
 	ctx, cancel := context.WithTimeout(pc.Context(), refusalsTimeout)
 	defer cancel()
-	result, err := node.CountRefusals(ctx, request)
+	result, err := pc.Session.Node.CountRefusals(ctx, request)
 	if err != nil {
 		return nil
 	}

@@ -2,7 +2,6 @@ package payments
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"net/url"
 	"strings"
@@ -338,17 +337,13 @@ func parseDecisionFilter(query url.Values) (*apiv1.ListDecisionsRequest, []web.F
 }
 
 // stoppedTotals returns the number of checks stopped yesterday, this month and last month. It
-// returns nil if the node does not count payments.
+// returns nil if the node has no counts.
 func (h *Handlers) stoppedTotals(pc *web.Page) (totals []web.Stat, caveat string) {
-	node, ok := h.Node.(CountingNode)
-	if !ok {
-		return nil, ""
-	}
 	now := pc.Now()
 	today := web.StartOfDay(now)
 	month := today.AddDate(0, 0, 1-today.Day())
 	lastMonth := month.AddDate(0, -1, 0)
-	response, err := node.CountPayments(pc.Context(), lastMonth)
+	response, err := h.Node.CountPayments(pc.Context(), lastMonth)
 	if err != nil || response.GetSinceMs() == 0 { // the page works without totals
 		return nil, ""
 	}
@@ -405,11 +400,3 @@ func sumCountsBetween(counts *apiv1.CountPaymentsResponse, from, to time.Time) (
 	}
 	return stopped, refused, checked
 }
-
-// CountingNode counts payments by hour. It is separate from [web.Node] so that existing implementations
-// of [web.Node] keep compiling.
-type CountingNode interface {
-	CountPayments(ctx context.Context, since time.Time) (*apiv1.CountPaymentsResponse, error)
-}
-
-var _ CountingNode = (*client.Client)(nil)

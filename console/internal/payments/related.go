@@ -8,29 +8,12 @@ import (
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/internal/desk/team"
 	"github.com/risknet/risknet/internal/payment/activity"
 	"github.com/risknet/risknet/internal/payment/outcome"
 	"github.com/risknet/risknet/internal/payment/stored"
 )
-
-// activityNode is optional, because web.Node is released.
-type activityNode interface {
-	Activity(context.Context, *apiv1.GetActivityRequest) (*apiv1.SubjectActivity, error)
-}
-
-var _ activityNode = (*client.Client)(nil)
-
-// ReadActivity asks the node. The error wraps [errors.ErrUnsupported] if the node cannot add payments up.
-func ReadActivity(ctx context.Context, node web.Node, request *apiv1.GetActivityRequest) (*apiv1.SubjectActivity, error) {
-	adding, canAdd := node.(activityNode)
-	if !canAdd {
-		return nil, errors.ErrUnsupported
-	}
-	return adding.Activity(ctx, request)
-}
 
 // SeesOtherPayees reports whether the user is shown whom else a payer has paid. A desk's viewers are not.
 func SeesOtherPayees(s *web.Session) bool {
@@ -97,7 +80,7 @@ func relatedPayments(pc *web.Page, decision *apiv1.Decision, withSameID []*apiv1
 		if party.subject == nil {
 			continue
 		}
-		found, err := ReadActivity(ctx, pc.Session.Node, &apiv1.GetActivityRequest{Subject: party.subject, Limit: relatedAnswers})
+		found, err := pc.Session.Node.Activity(ctx, &apiv1.GetActivityRequest{Subject: party.subject, Limit: relatedAnswers})
 		if errors.Is(err, errors.ErrUnsupported) {
 			return nil, nil // a search would read all answers
 		}

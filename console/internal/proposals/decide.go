@@ -59,8 +59,7 @@ func (h *Handlers) reject(pc *web.Page) error {
 		return err
 	}
 	reason := pc.PostForm.Get("reason")
-	// The form of v0.4.0 lacks the field, and its requests must keep working.
-	if pc.PostForm.Has("reason") && strings.TrimSpace(reason) == "" {
+	if strings.TrimSpace(reason) == "" {
 		return web.Errorf("reason: required; tell the proposer why you are rejecting it")
 	}
 	if len(reason) > web.MaxNoteBytes {

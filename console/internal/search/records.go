@@ -72,23 +72,11 @@ func (h *Handlers) readRecords(ctx context.Context, request *apiv1.GetActivityRe
 }
 
 func (h *Handlers) readActivity(ctx context.Context, request *apiv1.GetActivityRequest) (*apiv1.SubjectActivity, error) {
-	a, err := payments.ReadActivity(ctx, h.Node, request)
+	a, err := h.Node.Activity(ctx, request)
 	if errors.Is(err, errors.ErrUnsupported) {
 		return h.searchActivity(ctx, request.Subject)
 	}
-	if !activity.IsFromOldNode(a) {
-		return a, err
-	}
-	ctx, cancel := context.WithTimeout(ctx, web.RequestTimeout/2) // leaves time for the other records
-	defer cancel()
-	recounted, err := h.searchActivity(ctx, request.Subject)
-	if err != nil {
-		return a, err // the page shows the node's figures together with the error
-	}
-	a.Tallies, a.Newest, a.ReadFromMs = recounted.Tallies, recounted.Newest, recounted.ReadFromMs
-	a.Payees, a.Payers = recounted.Payees, recounted.Payers
-	a.Devices, a.Addresses = recounted.Devices, recounted.Addresses
-	return a, nil
+	return a, err
 }
 
 // wentThroughTimeout limits how long countWentThrough delays the page.

@@ -11,7 +11,6 @@ import (
 	"github.com/risknet/risknet/console/internal/memo"
 	"github.com/risknet/risknet/console/internal/payments"
 	"github.com/risknet/risknet/console/internal/web"
-	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/internal/payment"
 	"github.com/risknet/risknet/internal/payment/activity"
 	"github.com/risknet/risknet/internal/payment/outcome"
@@ -186,7 +185,6 @@ func (c *causes) rulesThatNeedListings(ctx context.Context, id setID) (map[strin
 var errNoProgram = errors.New("the rule set is gone, or is for a newer program")
 
 func (c *causes) compile(ctx context.Context, id setID) (program *rules.Program, err error) {
-	reader, hasOwnRules := c.node.(explain.OwnRulesReader)
 	switch {
 	case id.version != 0:
 		source, err := c.node.RuleSource(ctx, id.version)
@@ -194,8 +192,8 @@ func (c *causes) compile(ctx context.Context, id setID) (program *rules.Program,
 			return nil, err
 		}
 		program, _ = rules.Compile(source) // nil is reported below
-	case id.own != "" && hasOwnRules:
-		status, err := reader.OwnRules(ctx, id.own)
+	case id.own != "":
+		status, err := c.node.OwnRules(ctx, id.own)
 		if err != nil {
 			return nil, err
 		}

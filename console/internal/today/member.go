@@ -14,11 +14,9 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/console/internal/columnchart"
 	"github.com/risknet/risknet/console/internal/inbox"
-	"github.com/risknet/risknet/console/internal/payments"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/internal/payment/activity"
-	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -75,8 +73,6 @@ type refusalRow struct {
 	AtMS                                     int64
 }
 
-var errCountingUnsupported = problem.Errorf("node: this node does not count payments")
-
 // startPage shows a member institution's start page. The hub uses todayPage instead.
 func (h *Handlers) startPage(pc *web.Page) error {
 	now := pc.Now()
@@ -115,15 +111,11 @@ func (h *Handlers) startPage(pc *web.Page) error {
 // checkCounts holds the hourly counts of the displayed hours and their baseline.
 type checkCounts struct {
 	*apiv1.CountPaymentsResponse
-	err error // not fatal, because older nodes cannot count payments
+	err error // not fatal, because the page works without counts
 }
 
 func (h *Handlers) readCheckCounts(ctx context.Context, now time.Time) checkCounts {
-	node, ok := h.Node.(payments.CountingNode)
-	if !ok {
-		return checkCounts{err: errCountingUnsupported}
-	}
-	counts, err := node.CountPayments(ctx, now.Add(-(baselineDays+2)*24*time.Hour))
+	counts, err := h.Node.CountPayments(ctx, now.Add(-(baselineDays+2)*24*time.Hour))
 	return checkCounts{counts, err}
 }
 

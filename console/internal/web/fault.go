@@ -48,11 +48,8 @@ func (l Locale) ErrorView(err error) *ErrorView {
 	if problem.Chinese(err) != "" {
 		return view
 	}
-	if text := TranslatePartnerFault(err.Error()); text != "" {
-		return &ErrorView{Text: text}
-	}
 	if call, ok := errors.AsType[*client.CallError](err); view.Hint == "" || ok && call.IsInvalidRequest() {
-		if hint := l.explainOldFieldErrors(err.Error()); hint != "" && hint != view.Text {
+		if hint := l.explainPlainErrors(err.Error()); hint != "" && hint != view.Text {
 			view.Hint = hint
 		}
 	}
@@ -66,12 +63,12 @@ func (l Locale) BaseErrorView(err error) *ErrorView {
 	if err == nil {
 		return nil
 	}
-	view := &ErrorView{Text: l.forConsole(err.Error(), err)}
+	view := &ErrorView{Text: problem.ForConsole(err.Error(), err)}
 	if !l.Chinese {
 		return view
 	}
 	if problem.Chinese(err) != "" {
-		return &ErrorView{Text: l.forConsole(problem.ChineseAlone(err), err)}
+		return &ErrorView{Text: problem.ForConsole(problem.ChineseAlone(err), err)}
 	}
 	if key := (i18n.Key{English: err.Error()}); key.IsTranslated() {
 		return &ErrorView{Text: key.Chinese()}
@@ -100,17 +97,12 @@ func (l Locale) callHint(call *client.CallError) string {
 
 // ErrorText returns an error as one text, in the page's language if possible.
 func (l Locale) ErrorText(err error) string {
-	return l.forConsole(l.Localize(err.Error(), problem.Chinese(err)), err)
+	return problem.ForConsole(l.Localize(err.Error(), problem.Chinese(err)), err)
 }
 
 // RejectReason explains why a record was rejected, in the user's language if possible.
 func (l Locale) RejectReason(reject *client.Reject) string {
 	return l.Localize(reject.InConsole())
-}
-
-// forConsole words the remedies in a text of err for a user of the console.
-func (l Locale) forConsole(text string, err error) string {
-	return l.rewordOldRemedies(problem.ForConsole(text, err))
 }
 
 var ErrNoPartnerRecord = Errorf("id: record not found; records are deleted six months after they are closed")

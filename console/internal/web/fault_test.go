@@ -1,7 +1,9 @@
 package web
 
 import (
+	"errors"
 	"fmt"
+	"strings"
 	"testing"
 
 	"google.golang.org/genproto/googleapis/rpc/errdetails"
@@ -12,17 +14,16 @@ import (
 	"github.com/risknet/risknet/client"
 )
 
-// Nodes of the previous release send errors in English only.
-func TestErrorsOfOldNodesAreTranslated(t *testing.T) {
+// A node sends the error of an outcome as English text.
+func TestErrorsOfOutcomesAreExplainedInChinese(t *testing.T) {
 	for text, want := range map[string]string{
-		"id: the hold is released since 2026-12-01 10:00 UTC, which ends it": "该请求已于 2026-12-01 10:00 UTC 办结（已解除）",
-		"node a1 of wallet has signed for 3 of 4 messages":                   "wallet 的节点 a1 只签收了 4 条消息中的 3 条",
-		"hours: 80 must be from 1 to 72":                                     "时长须为 1 至 72 小时",
-		"until: must lie ahead, and not behind 2026-12-01 10:00 UTC":         "止付截止时间须晚于当前时间，且不晚于 2026-12-01 10:00 UTC",
-		"an unknown error from a newer node":                                 "",
+		`result: "lost" is not known; use approved`:                                               "填写的值无法识别，请核对",
+		"at_ms: 9 is not a time in the past (in milliseconds since 1970)":                         "请填写过去的时间，如 2026-01-31 12:00",
+		"note: the text contains personal data, such as a card or phone number; remove that data": "卡号",
 	} {
-		if got := TranslatePartnerFault(text); got != want {
-			t.Errorf("translatePartnerFault(%q) = %q, want %q", text, got, want)
+		view := Locale{Chinese: true}.ErrorView(errors.New(text))
+		if !strings.Contains(view.Hint+view.Text, want) {
+			t.Errorf("%s: got %+v, want %q", text, view, want)
 		}
 	}
 }

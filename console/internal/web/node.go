@@ -21,6 +21,7 @@ type Node interface {
 	hubNode
 	auditNode
 	Profile() *client.Profile
+	Endpoint() string // may differ from the profile's endpoint
 	// Author returns a signer for commands, using the profile's keys.
 	Author(ctx context.Context) (*client.Author, error)
 	Institutions(ctx context.Context) ([]*apiv1.Institution, error)
@@ -30,11 +31,22 @@ type Node interface {
 type riskNode interface {
 	complaintNode
 	partnerNode
+	escrowNode
+	linkNode
+	client.RiskNode
+	client.ClosedDaySource
+	explain.OwnRulesReader
 	Check(ctx context.Context, q *client.Question) (*apiv1.CheckResponse, error)
 	Decision(ctx context.Context, id string) (*apiv1.Decision, error)
 	Decisions(
 		ctx context.Context, filter *apiv1.ListDecisionsRequest, fn func(*apiv1.ListDecisionsResponse) error,
 	) (next string, err error)
+	Activity(ctx context.Context, request *apiv1.GetActivityRequest) (*apiv1.SubjectActivity, error)
+	CountRefusals(ctx context.Context, request *apiv1.CountRefusalsRequest) (*apiv1.RefusalsResult, error)
+	CountSilenced(ctx context.Context, correction risk.Correction) (int, error)
+	LookupReporters(ctx context.Context, ids ...risk.ListingID) ([]string, error)
+	PreviewAdvice(ctx context.Context, subject *apiv1.Subject) (*apiv1.PreviewAdviceResponse, error)
+	OwnLists(ctx context.Context) ([]*apiv1.OwnList, error)
 	DecisionSubject(ctx context.Context, field, value string) (*apiv1.Subject, error)
 	Find(
 		ctx context.Context, filter *apiv1.FindListingsRequest, fn func(*apiv1.FindListingsResponse) error,
@@ -42,8 +54,6 @@ type riskNode interface {
 	ListedSubject(ctx context.Context, kind risk.Kind, value string) (*apiv1.Subject, error)
 	ListingsOf(ctx context.Context, kind string, tokens []*apiv1.AskedToken) ([]*apiv1.Listing, error)
 
-	// KeptDays returns the daily payment totals that institutions have submitted.
-	KeptDays(ctx context.Context, from, to string, own bool) ([]*apiv1.ClosedDay, error)
 	Inbox(ctx context.Context, after uint64, states []string, fn func(*apiv1.InboxEntry) error) error
 	// TellOfEntry reports to the network how the institution acted on an inbox entry.
 	TellOfEntry(ctx context.Context, e *apiv1.InboxEntry, action risk.Advice, result string) (isSent bool, err error)
@@ -86,7 +96,9 @@ type complaintNode interface {
 // end.
 type partnerNode interface {
 	Holds(ctx context.Context, filter *apiv1.ListHoldsRequest, each func(*apiv1.Hold) error) error
-	AskHold(ctx context.Context, request *apiv1.AskHoldRequest) (*apiv1.Hold, error)
+	AskHolds(ctx context.Context, requests []*apiv1.AskHoldRequest) ([]*apiv1.Hold, error)
+	usecase.HoldGroupNode
+	WithdrawConcededHolds(ctx context.Context, complaint string) (*apiv1.WithdrawConcededHoldsResponse, error)
 	ChangeHold(ctx context.Context, request *apiv1.ChangeHoldRequest) (*apiv1.Hold, error)
 	AnswerHold(ctx context.Context, request *apiv1.AnswerHoldRequest) (*apiv1.Hold, error)
 	HoldNotice(ctx context.Context, request *apiv1.GetHoldNoticeRequest) (string, error)
@@ -96,6 +108,33 @@ type partnerNode interface {
 	Partners(ctx context.Context) ([]*apiv1.Partner, error)
 	SetAcceptance(ctx context.Context, request *apiv1.SetAcceptanceRequest) (*apiv1.Partner, error)
 	PartnerMessages(ctx context.Context, about string, each func(*apiv1.KeptMessage) error) error
+}
+
+// escrowNode is the part of the node API that the escrow pages use.
+type escrowNode interface {
+	Escrows(ctx context.Context, id string) ([]*apiv1.Escrow, error)
+	EscrowOrders(ctx context.Context, filter *apiv1.ListEscrowOrdersRequest) ([]*apiv1.EscrowOrder, error)
+	EscrowNotice(ctx context.Context, request *apiv1.GetEscrowNoticeRequest) (string, error)
+	ChangeEscrow(ctx context.Context, request *apiv1.ChangeEscrowRequest) (*apiv1.Escrow, error)
+}
+
+// linkNode is the part of the node API for links. A merchant reported for fraud may move to another
+// acquirer and get a new merchant number. A link ties that number to the original fraud case. The
+// new acquirer confirms the merchant's identity, and the hub then records the link.
+type linkNode interface {
+	AnswerLink(ctx context.Context, id, answer string) (*apiv1.MerchantLink, error)
+	// EnterLink records the link that an acquirer requested. Only the hub may call it.
+	EnterLink(ctx context.Context, id string) (*apiv1.MerchantLink, error)
+	RefuseLink(ctx context.Context, id, reason string) (*apiv1.MerchantLink, error)
+	// ReadWatched parses a table of customers to watch, including any company credit codes.
+	ReadWatched(
+		ctx context.Context,
+		kind risk.Kind,
+		rows *client.RowReader,
+		exact bool,
+		reject func(line int, err error),
+	) ([]risk.TokenLookup, *client.CreditCodes, error)
+	WatchCreditCodes(ctx context.Context, list *client.CreditCodes) ([]*apiv1.MerchantLink, client.IdentifiersByToken, error)
 }
 
 // hubNode is the part of the node API that the hub's pages use. The hub is the institution that
@@ -219,7 +258,7 @@ func (s *Session) openLog() (LeafReader, error) {
 	return audit.OpenLog(profile.HTTP, profile.LogKey, config)
 }
 
-// Client is for pages that need more than [Node], which is released and so cannot grow.
+// Client is for pages that run a use case which needs a whole client.
 func (s *Session) Client() (*client.Client, error) {
 	if s.Desk != nil {
 		return s.Desk.Client, nil

@@ -202,17 +202,8 @@ func (pc *Page) sendPage(status int, page []byte) (err error) {
 	return nil
 }
 
-type endpointNode interface{ Endpoint() string }
-
-var _ endpointNode = (*client.Client)(nil)
-
 func nodeLabel(n Node) string {
-	profile := n.Profile()
-	endpoint := profile.Endpoint
-	if withEndpoint, ok := n.(endpointNode); ok { // may differ from the profile's endpoint
-		endpoint = withEndpoint.Endpoint()
-	}
-	return strings.TrimPrefix(profile.Institution+" "+endpoint, " ")
+	return strings.TrimPrefix(n.Profile().Institution+" "+n.Endpoint(), " ")
 }
 
 // StatusOf returns the HTTP status of a page that shows err, which may be nil.

@@ -27,20 +27,16 @@ func (n failingNode) Submit(context.Context, *apiv1.SubmitRequest) (*apiv1.Recei
 // The desk forgets a refused command. After any other error, an earlier try may have taken effect.
 func TestOnlyARefusalOfTheCommandEndsAPendingReport(t *testing.T) {
 	forbidden := errors.New(`role "member" of member-1 may not use /risknet.v1.Commands/Submit`)
-	tooOld := &risk.Error{Kind: risk.TooOld, Field: "time", Text: "the command has expired"}
-	badKey := &risk.Error{Kind: risk.UnknownKey, Text: "the key is not known"}
 	reworded := rpcerror.WithCode(codes.Unauthenticated, errors.New("in other words"))
 	for name, c := range map[string]struct {
 		answer    error
 		isRefused bool
 	}{
-		"the command is refused":                      {wire.AddErrorDetails(rpcerror.AsRefusal(risk.UnknownKey, reworded)), true},
-		"the certificate is forbidden":                {answer: wire.AddErrorDetails(rpcerror.From(forbidden, problem.Forbidden))},
-		"the certificate is not accepted":             {answer: status.Error(codes.Unauthenticated, "certificate: is revoked")},
-		"the request has an unknown field":            {answer: status.Error(codes.InvalidArgument, "request: has fields that this node does not know")},
-		"a released node forbids the certificate":     {answer: status.Error(codes.PermissionDenied, forbidden.Error())},
-		"a released node refuses an expired command":  {status.Error(codes.FailedPrecondition, tooOld.Error()), true},
-		"a released node refuses the key of a signer": {status.Error(codes.Unauthenticated, badKey.Error()), true},
+		"the command is refused":           {wire.AddErrorDetails(rpcerror.AsRefusal(risk.UnknownKey, reworded)), true},
+		"the certificate is forbidden":     {answer: wire.AddErrorDetails(rpcerror.From(forbidden, problem.Forbidden))},
+		"the certificate is not accepted":  {answer: status.Error(codes.Unauthenticated, "certificate: is revoked")},
+		"the request has an unknown field": {answer: status.Error(codes.InvalidArgument, "request: has fields that this node does not know")},
+		"the refusal has no detail":        {answer: status.Error(codes.PermissionDenied, forbidden.Error())},
 	} {
 		t.Run(name, func(t *testing.T) {
 			key := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))

@@ -11,15 +11,16 @@ import (
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/internal/payment/scorecard"
 )
 
 // ChargebackDays is the age below which a payment may well get a chargeback yet.
 const ChargebackDays = 28
 
-// Node is the part of a client that a comparison needs. If it is also an [explain.OwnRulesReader], own
-// rules without a hit get a row too.
+// Node is the part of a client that a comparison needs.
 type Node interface {
+	explain.OwnRulesReader
 	Decisions(ctx context.Context, filter *apiv1.ListDecisionsRequest, visit func(*apiv1.ListDecisionsResponse) error) (string, error)
 	RuleSets(ctx context.Context) (*apiv1.RuleSetsResponse, error)
 	RuleSource(ctx context.Context, version uint32) ([]byte, error)

@@ -227,3 +227,7 @@ func TestPaymentWithDeletedOutcomesIsNotGood(t *testing.T) {
 		t.Errorf("got %+v and the warnings %v", r.Counts, r.Warnings(nil))
 	}
 }
+
+func (*fakeNode) OwnRules(context.Context, string) (*apiv1.OwnRulesStatus, error) {
+	return &apiv1.OwnRulesStatus{}, nil
+}

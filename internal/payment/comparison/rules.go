@@ -17,11 +17,7 @@ func addRulesInForce(ctx context.Context, node Node, card *scorecard.Card) error
 		return err
 	}
 	addEmptyRows(card, network)
-	reader, ok := node.(explain.OwnRulesReader)
-	if !ok {
-		return nil
-	}
-	own, err := readOwnRules(ctx, reader)
+	own, err := readOwnRules(ctx, node)
 	if err != nil {
 		return err
 	}

@@ -14,7 +14,7 @@ import (
 const minPayers = 3
 
 // Disputed ranks merchants by the paid payments that were first charged back or confirmed as fraud in the period.
-func Disputed(ctx context.Context, node stored.Searcher, now time.Time) (*Table, error) {
+func Disputed(ctx context.Context, node Node, now time.Time) (*Table, error) {
 	t, err := readDisputes(ctx, node, nil, now)
 	if err != nil || len(t.Rows) == 0 {
 		return t, err

@@ -16,21 +16,17 @@ import (
 // countingTime limits the counting of payments, which takes one request per merchant.
 const countingTime = 20 * time.Second
 
-// indexedNode is separate from the searches because console.Node is released, and cannot get further methods.
-type indexedNode interface {
-	Activity(context.Context, *apiv1.GetActivityRequest) (*apiv1.SubjectActivity, error)
-}
-
 // Node is what [Table.Complete] needs.
 type Node interface {
 	stored.Searcher
+	Activity(context.Context, *apiv1.GetActivityRequest) (*apiv1.SubjectActivity, error)
 	Profile() *client.Profile
 	ListingsOf(ctx context.Context, kind string, tokens []*apiv1.AskedToken) ([]*apiv1.Listing, error)
 }
 
 // rank puts the qualified rows first, by their share. The others follow in the fallback order, so their payments are
 // not counted here. compare must sort the qualified rows first.
-func (t *Table) rank(ctx context.Context, node stored.Searcher, isQualified func(*Row) bool, fallback Order, compare func(a, b *Row) int) error {
+func (t *Table) rank(ctx context.Context, node Node, isQualified func(*Row) bool, fallback Order, compare func(a, b *Row) int) error {
 	slices.SortStableFunc(t.Rows, compare)
 	end := slices.IndexFunc(t.Rows, func(r *Row) bool { return !isQualified(r) })
 	if end < 0 {
@@ -54,9 +50,7 @@ func (r *Row) rankedShare() float64 {
 }
 
 // countPayments sets the missing totals in order, until the time is up. It returns how many rows it has reached.
-func (t *Table) countPayments(ctx context.Context, node stored.Searcher, rows []*Row) (int, error) {
-	index, hasIndex := node.(indexedNode)
-	t.LacksIndex = t.LacksIndex || !hasIndex
+func (t *Table) countPayments(ctx context.Context, node Node, rows []*Row) (int, error) {
 	start := time.Now()
 	for i, row := range rows {
 		if t.LacksIndex || time.Since(start) > countingTime {
@@ -65,7 +59,7 @@ func (t *Table) countPayments(ctx context.Context, node stored.Searcher, rows []
 		if row.Total != nil {
 			continue
 		}
-		found, err := index.Activity(ctx, &apiv1.GetActivityRequest{Subject: row.Merchant})
+		found, err := node.Activity(ctx, &apiv1.GetActivityRequest{Subject: row.Merchant})
 		if errors.Is(err, errors.ErrUnsupported) {
 			t.LacksIndex = true
 			return i, nil

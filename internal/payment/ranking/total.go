@@ -4,7 +4,6 @@ import (
 	"math"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/payment/outcome"
 )
 
 const (
@@ -61,15 +60,10 @@ func (t *Table) totalOf(row *Row, found *apiv1.SubjectActivity) *Total {
 }
 
 func (t *Table) countOf(tally *apiv1.PaymentTally) int {
-	switch {
-	case t.IsFlagged:
+	if t.IsFlagged {
 		return int(tally.Payments)
-	case tally.Paid != nil:
-		return int(*tally.Paid)
-	case outcome.Parse(tally.Outcome) == outcome.Declined: // from a node up to v0.8.0
-		return 0
 	}
-	return int(tally.Payments)
+	return int(tally.GetPaid())
 }
 
 // completeFromMs returns the time from which an activity has all of the merchant's payments.

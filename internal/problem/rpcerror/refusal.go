@@ -30,7 +30,7 @@ func refusalOf(err error) string {
 
 // IsRefusal reports whether a node has refused the command itself. The status code cannot tell, because a
 // node uses the same codes when it refuses the caller's certificate, and does not look at the command.
-func IsRefusal(st *status.Status) bool { return RefusalKind(st) != "" || beginsWithRefusal(st) }
+func IsRefusal(st *status.Status) bool { return RefusalKind(st) != "" }
 
 // RefusalKind returns the name of the [risk.Refusal] that a node has sent with an error, or "".
 func RefusalKind(st *status.Status) string {

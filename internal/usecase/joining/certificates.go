@@ -108,11 +108,6 @@ func (r *Request) verifyCertificates(cas []byte) error {
 	if err != nil {
 		return err
 	}
-	// A CA of v0.6.0 or earlier ignores a node's inner hosts. The node works without them.
-	recorded := normalHosts(hostsOf(r.Raft, r.API, r.HTTP))
-	if r.Kind.HasNode() && slices.Equal(GrantOf(r.Certificates[0]).Hosts, recorded) {
-		grants[0].Hosts = recorded
-	}
 	for i, certificate := range r.Certificates {
 		if err := verifyChain(certificate, cas, time.Now()); err != nil {
 			return problem.Errorf("certificate: not valid in this network (%w); check the clocks, and have the network's CA sign the request", err)

@@ -38,9 +38,3 @@ func identifiesNode(name string, n *apiv1.Node) bool {
 	names := append(hostsOf(n.Raft, n.Api, n.Http), n.Name)
 	return slices.ContainsFunc(names, func(taken string) bool { return identity.IsSameHost(name, taken) })
 }
-
-// MissingHosts returns the requested hosts that the certificate lacks, because the CA runs v0.6.0 or earlier.
-func (w *Welcome) MissingHosts() []string {
-	granted := GrantOf(w.Certificates[0]).Hosts
-	return slices.DeleteFunc(normalHosts(w.Hosts), func(host string) bool { return slices.Contains(granted, host) })
-}

@@ -42,21 +42,20 @@ func TestNodeCertificateHasNoHostsButThoseRequested(t *testing.T) {
 		t.Fatalf("the grants are %+v", grants)
 	}
 	for name, c := range map[string]struct {
-		hosts, missing []string
-		isValid        bool
+		hosts   []string
+		isValid bool
 	}{
-		"all hosts":      {all, nil, true},
-		"a CA of v0.6.0": {[]string{"2001:db8::1", "n4.example"}, []string{"10.1.0.4", "inner.example"}, true},
-		"one host more":  {append([]string{"hub.example"}, all...), nil, false},
-		"no public host": {wish.Hosts, nil, false},
+		"all hosts":      {all, true},
+		"no inner host":  {[]string{"2001:db8::1", "n4.example"}, false},
+		"one host more":  {append([]string{"hub.example"}, all...), false},
+		"no public host": {wish.Hosts, false},
 	} {
 		grants[0].Hosts = c.hosts
 		if err := r.Certify(ca, grants); err != nil {
 			t.Fatal(err)
 		}
-		err := r.verifyCertificates(ca.CertificatePEM())
-		if missing := (&Welcome{Request: r}).MissingHosts(); (err == nil) != c.isValid || !slices.Equal(missing, c.missing) {
-			t.Errorf("%s: %v, and %v are missing", name, err, missing)
+		if err := r.verifyCertificates(ca.CertificatePEM()); (err == nil) != c.isValid {
+			t.Errorf("%s: got %v", name, err)
 		}
 	}
 }

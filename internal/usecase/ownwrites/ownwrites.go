@@ -121,7 +121,7 @@ func (t *Tracker) Wait(ctx context.Context) (needsWarning bool) {
 }
 
 // isUnconfirmed reports whether a node says that no other node has its data. After an error it returns
-// false, because the institution may have only one node. A node of v0.3.0 lacks the call, for example.
+// false, because the institution may have only one node.
 func isUnconfirmed(ctx context.Context, dial Dial) bool {
 	conn, err := dial()
 	if err != nil {

@@ -88,7 +88,7 @@ def _encode_check(payment: Payment, is_guest: bool) -> Request:
     for name in ("mcc", "channel", "scene", "country", "payer_country", "phase", "purpose"):
         if (value := getattr(payment, name)) is not None:
             fields[name] = value
-    if payment.refund:  # a node of v0.4.0 refuses the field, even if it is false
+    if payment.refund:
         fields["refund"] = payment.refund
     if payment.time is not None:
         fields["timeMs"] = round(payment.time.timestamp() * 1000)

@@ -37,6 +37,4 @@ class ReportStatus:
 def report_request(report: Report) -> Request:
     subjects = [{"kind": s.kind, "value": s.value} for s in report.subjects]
     fields = {**vars(report), "subjects": subjects}
-    if not report.exact:
-        del fields["exact"]  # a desk of v0.4.0 does not know it
     return Request("Desk/Report", fields, subjects)

@@ -102,7 +102,7 @@ class Result:
         return Duties(
             verify=self.action is Action.STEP_UP or any(r.advice is Action.STEP_UP for r in self.reasons),
             max_amount=min((limit_cap if limit is None else limit for limit in limits), default=None),
-            settlement=self.settlement or (self.action if is_about_funds else None),  # older nodes send none
+            settlement=self.settlement or (self.action if is_about_funds else None),  # a fallback has none
         )
 
 

@@ -57,8 +57,6 @@ func (o OwnNodes) Read(ctx context.Context, address, cursor string) (*apiv1.Read
 	switch s := status.Convert(err); s.Code() {
 	case codes.OK:
 		return page, nil
-	case codes.Unimplemented:
-		return nil, refusalError("it runs a release without a feed; upgrade it")
 	case codes.PermissionDenied, codes.FailedPrecondition, codes.InvalidArgument:
 		return nil, refusalError(s.Message())
 	default:

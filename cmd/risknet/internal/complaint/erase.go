@@ -65,8 +65,7 @@ func (o *complaintEraseOptions) run(cmd *cobra.Command) error {
 	return cli.WithAuthor(cmd, func(c *client.Client, signer *client.Author) error {
 		// LookupReporters fails on an unknown listing, so that a typo erases nothing.
 		if len(records.Listings) > 1 {
-			_, err := c.LookupReporters(cmd.Context(), records.Listings...)
-			if err != nil && !errors.Is(err, errors.ErrUnsupported) {
+			if _, err := c.LookupReporters(cmd.Context(), records.Listings...); err != nil {
 				return err
 			}
 		}

@@ -65,7 +65,7 @@ func printExplanation(w io.Writer, answer apiv1.Answer) {
 	}
 	shared.ExplainCodes(w, codes...)
 	for _, weight := range answer.Weights {
-		fmt.Fprintf(w, "%s %d: %s\n", cli.Tr("subject"), weight.Subject+1, cli.InLocale(weight.Text, weightInChinese(&weight)))
+		fmt.Fprintf(w, "%s %d: %s\n", cli.Tr("subject"), weight.Subject+1, cli.InLocale(weight.Text, weight.TextZH))
 	}
 	printAppealInstructions(w, answer.Reasons)
 	for _, t := range answer.Trace {
@@ -126,27 +126,6 @@ func printReasons(w io.Writer, reasons []apiv1.AnswerReason) {
 		})
 	}
 	cli.PrintTable(w, cli.Columns("reason", "code", "level", "advice", "text"), rows)
-}
-
-// weightInChinese describes in Chinese how credible the reports about a subject are. Older nodes do
-// not send this text, so it is then built from the other fields of weight.
-func weightInChinese(weight *apiv1.AnswerWeight) string {
-	strictestAdvice, err := risk.ParseAdvice(weight.AtMost)
-	if weight.TextZH != "" || err != nil {
-		return weight.TextZH
-	}
-	// Origins counts the independent sources of the reports. Named means that only a name is known.
-	riskWeight := risk.Weight{
-		Confidence: uint16(weight.Confidence),
-		Origins:    int(weight.Origins),
-		Authority:  weight.Authority,
-		Named:      weight.NameOnly,
-		Witnesses:  int(weight.Witnesses),
-		ReviewDue:  weight.ReviewDue,
-		AtMost:     strictestAdvice,
-		Policy:     weight.Policy,
-	}
-	return riskWeight.Chinese()
 }
 
 // printAppealInstructions prints how a listed subject can appeal. Instructions shared by several

@@ -3,7 +3,6 @@ package institution
 import (
 	"io"
 	"path/filepath"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -69,9 +68,6 @@ func join(cmd *cobra.Command, applicant joining.Applicant, path string, yes bool
 	if welcome.Kind.HasNode() {
 		out.Config = welcome.ConfigPath()
 		shared.NoteListenAddresses(cmd, out.Config)
-		if hosts := welcome.MissingHosts(); len(hosts) > 0 {
-			cli.Note(cmd, "warning: the certificate does not include %s, because the hub's release ignores --host for a node; ask the hub for a certificate from risknet ca issue with all of the node's hosts", strings.Join(hosts, ", "))
-		}
 	}
 	if welcome.Kind == joining.NewInstitution {
 		out.Profile = welcome.ProfilePath()

@@ -414,11 +414,8 @@ func verifyNodeKeys(cmd *cobra.Command, epoch risk.Epoch, commitment risk.Hash) 
 			return err
 		}
 		for _, n := range nodes {
-			switch _, hasCommitment := explain.EpochCommitment(n, epoch); {
-			case n.Role == "down":
+			if n.Role == "down" {
 				cli.Note(cmd, "%s is down and could not be checked; it will not start without the key for epoch %d", n.Name, epoch)
-			case !hasCommitment && slices.Contains(n.TokenEpochs, uint32(epoch)):
-				cli.Note(cmd, "%s runs an older release, so its key for epoch %d cannot be verified; check that the line for that epoch in its token_keys file matches yours", n.Name, epoch)
 			}
 		}
 		return explain.VerifyNodesHaveKey(nodes, epoch, commitment)

@@ -1,7 +1,6 @@
 package list
 
 import (
-	"errors"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -33,8 +32,7 @@ type bulkListingChange struct {
 // A listing that has already ended is an error only if it is the sole id.
 func (l *bulkListingChange) run(ids []risk.ListingID) (changedListings, error) {
 	if len(ids) > 1 {
-		_, err := l.c.LookupReporters(l.cmd.Context(), ids...)
-		if err != nil && !errors.Is(err, errors.ErrUnsupported) { // at an older node, sending reveals unknown listings
+		if _, err := l.c.LookupReporters(l.cmd.Context(), ids...); err != nil {
 			return changedListings{}, err
 		}
 	}

@@ -88,17 +88,10 @@ func backupSource(ctx context.Context, c *client.Client) backup.Source {
 			return err
 		},
 		OwnData: func(req *apiv1.BackupOwnDataRequest, receive func(*apiv1.OwnDataPart) error) error {
-			err := c.BackupOwnData(ctx, req, receive)
-			if err == errors.ErrUnsupported { //nolint:errorlint // a file system may wrap the same error
-				return errOlderNode
-			}
-			return err
+			return c.BackupOwnData(ctx, req, receive)
 		},
 	}
 }
-
-var errOlderNode = problem.Errorf(
-	"FILE: the node runs v0.3.0 or earlier, and cannot send its own data; upgrade the node, or back it up to a file instead of a directory")
 
 func backUpToFolder(cmd *cobra.Command, c *client.Client, dir string) (out backupJSON, err error) {
 	folder, err := backup.LockFolder(dir)
@@ -133,15 +126,10 @@ func backUpToFile(cmd *cobra.Command, c *client.Client, file string, sharedOnly 
 		}
 	}()
 	source := backupSource(cmd.Context(), c)
-	if !sharedOnly {
-		err = backup.WriteFile(f, source)
-	}
-	if errors.Is(err, errOlderNode) { // nothing is written yet
-		cli.Note(cmd, "the node runs v0.3.0 or earlier, and cannot send its own data; back it up again after you upgrade it")
-		sharedOnly = true
-	}
 	if sharedOnly {
 		err = source.State(f)
+	} else {
+		err = backup.WriteFile(f, source)
 	}
 	if err != nil {
 		return out, err

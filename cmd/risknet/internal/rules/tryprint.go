@@ -111,9 +111,6 @@ func newChangeJSON(c *apiv1.Change) changedPaymentsJSON {
 }
 
 func newTrialJSON(r *apiv1.TrialResult) *trialJSON {
-	if stopped := r.GetStopped().GetAll().GetAll(); stopped != nil && len(r.Blind) > 0 {
-		stopped.Incomplete = true // nodes up to v0.6.0 do not set it
-	}
 	out := &trialJSON{
 		CoverageJSON:     shared.NewCoverageJSON(r.Reach),
 		InForce:          r.Version,
@@ -126,7 +123,7 @@ func newTrialJSON(r *apiv1.TrialResult) *trialJSON {
 		BeforeFacts:      r.BeforeFacts,
 		result:           r,
 	}
-	// Scripts need to check only one field of a total. Nodes up to v0.6.0 do not mark absent members.
+	// Scripts need to check only one field of a total.
 	for _, total := range []*shared.CountJSON{&out.Stopped.CountJSON, &out.NewlyAllowed.CountJSON} {
 		if total.Few > 0 || out.QuietMembers > 0 || out.Institutions == 0 {
 			*total = shared.NewCountJSON(&apiv1.Count{Payments: total.Payments, Few: total.Few, Incomplete: true})

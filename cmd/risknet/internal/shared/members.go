@@ -1,7 +1,6 @@
 package shared
 
 import (
-	"errors"
 	"os"
 	"slices"
 	"strings"
@@ -67,9 +66,6 @@ func addValidCertificates(cmd *cobra.Command, c *client.Client, members []Member
 	issued, err := ReadCertificateCopies(c.Profile().CA)
 	if err == nil {
 		issued, err = FilterValidCertificates(cmd, c, issued)
-	}
-	if errors.Is(err, errors.ErrUnsupported) { // an older node does not list revocations
-		return nil
 	}
 	for i := range members {
 		for _, entry := range issued {

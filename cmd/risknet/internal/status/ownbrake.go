@@ -18,7 +18,7 @@ func (s *statusJSON) readBrakedOwnRules(cmd *cobra.Command, c *client.Client) {
 		return
 	}
 	own, err := c.OwnRules(cmd.Context(), "")
-	if err != nil { // only a warning, because an older node has no own rules
+	if err != nil { // only a warning, because the rest of the status is still useful
 		cli.Note(cmd, "warning: cannot determine whether the brake has rolled back any own rules: %s", err)
 		return
 	}

@@ -56,7 +56,7 @@ func (s *statusJSON) warnOfOwnControls(cmd *cobra.Command) {
 	}
 }
 
-// warnOfDifferentSettings compares each node with the first. A node of v0.4.0 does not tell its settings.
+// warnOfDifferentSettings compares each node with the first.
 func (s *statusJSON) warnOfDifferentSettings(cmd *cobra.Command) {
 	var firstName string
 	var first map[string]string

@@ -20,7 +20,7 @@ type paymentsJSON struct {
 	lacksOwnControls bool
 }
 
-// newPaymentsJSON returns nil for a node that is down, or that runs v0.6.0 or earlier.
+// newPaymentsJSON returns nil for a node that is down.
 func newPaymentsJSON(row *apiv1.StatusRow) *paymentsJSON {
 	status := row.Payments
 	if status == nil {

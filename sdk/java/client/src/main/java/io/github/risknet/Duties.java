@@ -14,7 +14,7 @@ public final class Duties {
     action = result.action();
     verify = action == Action.STEP_UP;
     boolean isAboutFunds = action == Action.DELAY_SETTLEMENT || action == Action.HOLD_FUNDS;
-    settlement = result.settlement().orElse(isAboutFunds ? action : null); // older nodes send none
+    settlement = result.settlement().orElse(isAboutFunds ? action : null); // a fallback has none
     if (!verify && !isAboutFunds && action != Action.LIMIT) {
       return;
     }

@@ -11,7 +11,7 @@ import (
 
 // This file is the only one in which the command line searches the errors and reasons of nodes.
 
-// nodeRetryAdvice is how nodes of all releases tell a program to repeat a command.
+// nodeRetryAdvice is how nodes tell a program to repeat a command.
 const nodeRetryAdvice = "send the same bytes again"
 
 // withoutAPIRetryHint returns err's message without the retry instructions meant for API clients.
@@ -32,7 +32,7 @@ func IsAboutFacts(r *apiv1.Reason) bool {
 	return r.Rule == risk.ReasonInput && strings.HasPrefix(r.Text, "facts:")
 }
 
-// OutcomeError returns the error of an outcome that a node has not recorded. Nodes of all releases send
+// OutcomeError returns the error of an outcome that a node has not recorded. Nodes send
 // only its text, which begins with the field.
 func OutcomeError(text string) error {
 	field, fault, hasColon := strings.Cut(text, ": ")

@@ -5,23 +5,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/risk"
 )
-
-// Nodes that run an older release send errors only in English.
-func TestErrorsOfOldNodesAreTranslated(t *testing.T) {
-	for reason, want := range map[string]string{
-		"phone: has no country code; write it like +86 138 0013 8000":  "手机号：缺少国家代码，请按 +86 138 0013 8000 填写；仅 11 位中国手机号可省略",
-		"ip: is an address inside a private network; list the address": "IP 地址：是内部网络地址，请填写公网地址",
-		// Only the refusal's name before the colon is looked up.
-		"cleared: it was lifted as an error; to list it again, give news": RefusalInChinese(risk.Cleared.String()),
-		"an error that has no translation":                                "",
-	} {
-		if got := TranslateOldRejection(reason); got != want {
-			t.Errorf("%q: got %q, want %q", reason, got, want)
-		}
-	}
-}
 
 func TestEachRecordErrorHasChineseText(t *testing.T) {
 	for _, c := range []struct{ field, text, want string }{

@@ -8,7 +8,7 @@ import (
 )
 
 // missingName returns the name of a node or member that has not answered. Members do not tell the hub
-// the names of their nodes, and the hub's nodes of all releases send a phrase in their place.
+// the names of their nodes, and the hub's nodes send a phrase in their place.
 func missingName(m *apiv1.Missing) Text {
 	name := oneLine(m.Name)
 	if member, isAnonymous := strings.CutPrefix(name, "a node of "); isAnonymous {
