@@ -74,20 +74,6 @@ func (r *Replica) replayInto(to *store.Store, size uint64) error {
 	return nil
 }
 
-// Past returns a [serving.Historical] that answers payment checks from the replica's state. The secret keys
-// are used to hash identifiers into tokens.
-//
-// The replica must have been created with [Options.Bodies]. A body holds the content of a listing,
-// and may have been lost since, for example by an erasure or a revision; see [LossCause]. Answers
-// that depend on a lost body may be wrong. [Replica.StateAt] detects such answers.
-func (r *Replica) Past(ctx context.Context, keys []serving.TokenKey) (*serving.Historical, error) {
-	clock, err := r.store.Clock()
-	if err != nil {
-		return nil, err
-	}
-	return node.NewPast(ctx, r.store, keys, time.UnixMilli(clock.Time))
-}
-
 // PastState is a [serving.Historical] with a keyring that hashes identifiers into tokens. It also knows
 // which listings have since lost their bodies.
 type PastState struct {
@@ -100,9 +86,13 @@ type PastState struct {
 // Close closes the replica.
 func (s *PastState) Close() error { return s.replica.Close() }
 
-// StateAt is like [Replica.Past], but the result can also check payments with unhashed identifiers.
-// Checks are evaluated at the given time. If that time is zero or precedes the replica's last leaf,
-// the leaf's timestamp is used instead.
+// StateAt returns a [PastState] that answers payment checks from the replica's state. The secret keys
+// are used to hash identifiers into tokens. Checks are evaluated at the given time. If that time is
+// zero or precedes the replica's last leaf, the leaf's timestamp is used instead.
+//
+// The replica must have been created with [Options.Bodies]. A body holds the content of a listing,
+// and may have been lost since, for example by an erasure or a revision; see [LossCause]. Answers
+// that depend on a lost body may be wrong, and the PastState detects them.
 func (r *Replica) StateAt(ctx context.Context, keys []serving.TokenKey, at time.Time) (*PastState, error) {
 	clock, err := r.store.Clock()
 	if err != nil {

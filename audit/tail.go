@@ -90,15 +90,6 @@ func (l *Line) Listings() []risk.ListingID {
 	return list
 }
 
-// Describe decodes a leaf and returns its description.
-func Describe(index uint64, data []byte) (*Line, error) {
-	leaf, command, err := readLeaf(index, data)
-	if err != nil {
-		return nil, err
-	}
-	return DescribeLeaf(index, leaf, command), nil
-}
-
 func readLeaf(index uint64, data []byte) (*risk.Leaf, *risk.Command, error) {
 	leaf, err := risk.DecodeLeaf(data)
 	if err != nil {

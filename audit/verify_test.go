@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/dgraph-io/badger/v4"
 
@@ -198,11 +199,7 @@ func (network *testNetwork) checkAt(size uint64, value string) string {
 	defer replica.Close()
 	keys, err := node.LoadTokenKeys(filepath.Join(network.net.Plan.Nodes[0].Dir, "token.keys"))
 	network.must(err)
-	past, err := replica.Past(network.ctx, keys)
-	network.must(err)
-	keyringResponse, err := past.Keyring()
-	network.must(err)
-	ring, err := client.NewKeyring(keyringResponse)
+	past, err := replica.StateAt(network.ctx, keys, time.Time{})
 	network.must(err)
 	lines, err := client.NewRowReader(strings.NewReader(value+"\n"), client.PaymentRowOptions(client.RowOptions{Format: client.FormatValues, Identity: "ip"}))
 	network.must(err)
@@ -211,7 +208,7 @@ func (network *testNetwork) checkAt(size uint64, value string) string {
 		advice = a.Error + a.Response.GetAdvice()
 		return nil
 	}}
-	_, err = checker.RunOffline(network.ctx, lines, ring, func(ctx context.Context, req *apiv1.CheckRequest) (*apiv1.CheckResponse, error) {
+	_, err = checker.RunOffline(network.ctx, lines, past.Keyring, func(ctx context.Context, req *apiv1.CheckRequest) (*apiv1.CheckResponse, error) {
 		return past.Check(ctx, req)
 	})
 	network.must(err)

@@ -24,7 +24,7 @@ type FirstDayPayment struct {
 	Version      uint32 // of the active rule set
 	TextHash     risk.Hash
 	Since        int64  // when the set was activated, in Unix milliseconds
-	StopLimitPPM uint32 // see [View.StopLimitPPM]
+	StopLimitPPM uint32 // see [Batch.StopLimitPPM]
 }
 
 // Brake reverts the rules with the given ids to their versions in the former rule set, starting
@@ -34,7 +34,7 @@ type FirstDayPayment struct {
 //
 // Each call replaces the list of braked rules, so an empty list releases the brake. The brake also
 // ends when a set with a different text is activated, or when the limit on stopped payments is
-// raised; see [View.StopLimitPPM].
+// raised; see [Batch.StopLimitPPM].
 //
 // Brake does nothing if textHash is not the hash of the active set, or if there is no former set.
 // It takes milliseconds for a large set.
@@ -79,10 +79,6 @@ func (v *View) Braked(program *rules.Program) (ids []string, fallback *rules.Pro
 	}
 	return nil, nil
 }
-
-// StopLimitPPM returns the share of payments, in parts per million, that the active set may stop
-// beyond what the former set stops. See [Batch].
-func (v *View) StopLimitPPM() uint32 { return v.rules.stopLimit }
 
 // reportFirstDay calls [Config.OnFirstDayPayment] if q is a payment query from this node's own
 // institution.

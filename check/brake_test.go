@@ -39,7 +39,7 @@ func newFirstDayTest(t testing.TB, b Batch, listed ...Key) *firstDayTest {
 	t.Helper()
 	checker := &firstDayTest{now: time.UnixMilli(startTime)}
 	source := newTestSource()
-	checker.Checker = newChecker(t, source, 0, Config{Dynamics: NewVelocityCounters(100), MaxAge: 1e6 * time.Hour,
+	checker.Checker = newChecker(t, source, 0, Config{Dynamics: NewVelocityCounters(100, 0, 0), MaxAge: 1e6 * time.Hour,
 		Now: func() time.Time { return checker.now },
 		OnFirstDayPayment: func(payment *FirstDayPayment) {
 			copied := *payment

@@ -68,7 +68,7 @@ func TestBrakeMatchesManualRevert(t *testing.T) {
 }
 
 func newTestChecker(t *rapid.T, b Batch) *Checker {
-	c, err := New(Config{Dynamics: NewVelocityCounters(100), MaxAge: time.Hour, Now: func() time.Time { return time.UnixMilli(startTime) }})
+	c, err := New(Config{Dynamics: NewVelocityCounters(100, 0, 0), MaxAge: time.Hour, Now: func() time.Time { return time.UnixMilli(startTime) }})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -97,22 +97,6 @@ func TestConfigErrorsNameTheField(t *testing.T) {
 	}
 }
 
-func TestOverrideErrorsNameTheField(t *testing.T) {
-	c := newChecker(t, newTestSource(), 0, Config{})
-	good := Override{Kind: risk.KindIP, Advice: risk.Allow, Expires: 1}
-	for field, edit := range map[string]func(*Override){
-		"kind":    func(o *Override) { o.Kind = 0 },
-		"advice":  func(o *Override) { o.Advice = 0 },
-		"expires": func(o *Override) { o.Expires = 0 },
-	} {
-		bad := good
-		edit(&bad)
-		if err := c.SetOverrides([]Override{good, bad}); err == nil || !strings.HasPrefix(err.Error(), "overrides[1]."+field) {
-			t.Errorf("%s: the error is %v", field, err)
-		}
-	}
-}
-
 func TestCheckRetriesIfSourceDropsTheVersionBeingRead(t *testing.T) {
 	source := newTestSource()
 	k := keyNumber(1)
@@ -295,7 +279,7 @@ func TestFewerOrOlderListingsAreDamage(t *testing.T) {
 // may leak into the next check.
 func TestFactsAreResetAfterEachCheck(t *testing.T) {
 	book := newTestSource()
-	c := newChecker(t, book, 0, Config{Dynamics: NewVelocityCounters(1000), MaxAge: time.Hour})
+	c := newChecker(t, book, 0, Config{Dynamics: NewVelocityCounters(1000, 0, 0), MaxAge: time.Hour})
 	listed := keysFrom(0, 4)
 	b := book.list(listed...)
 	b.Rules = []RuleSet{{Version: 1, Text: []byte(velocityRules)}}

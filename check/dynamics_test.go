@@ -47,7 +47,7 @@ var windowLengths = [rules.Windows]time.Duration{time.Minute, 10 * time.Minute, 
 func TestWindowsEndOnTime(t *testing.T) {
 	for w, length := range windowLengths {
 		for payments, extra := range map[int64]time.Duration{2: 0, 300: length / 8} {
-			d, k := NewVelocityCounters(100), keyNumber(1)
+			d, k := NewVelocityCounters(100, 0, 0), keyNumber(1)
 			for range payments {
 				countAllowedPayment(d, k, startTime, 175)
 			}
@@ -64,7 +64,7 @@ func TestWindowsEndOnTime(t *testing.T) {
 // The usual amounts of a subject have a mean and a standard deviation. Stopped payments do not
 // count, and each currency has its own.
 func TestStoppedPaymentsAreNotUsualAmounts(t *testing.T) {
-	d, k := NewVelocityCounters(4), keyNumber(1)
+	d, k := NewVelocityCounters(4, 0, 0), keyNumber(1)
 	for i := range int64(10) {
 		countAllowedPayment(d, k, startTime+i, 1000+100*(i%2)) // mean 1050, deviation 52.7
 	}
@@ -92,7 +92,7 @@ func TestStoppedPaymentsAreNotUsualAmounts(t *testing.T) {
 // A full memory forgets the oldest payments. No subject may get the counts of another.
 func TestNewPaymentReplacesTheOldest(t *testing.T) {
 	const payments = 1000
-	d := NewVelocityCounters(4)
+	d := NewVelocityCounters(4, 0, 0)
 	for i := range payments {
 		countAllowedPayment(d, newPhoneKey(i), startTime+int64(i), 100)
 	}
@@ -114,7 +114,7 @@ func TestNewPaymentReplacesTheOldest(t *testing.T) {
 // Several goroutines count payments of one subject at once. Each payment must be counted once.
 func TestConcurrentPaymentsAreCountedOnce(t *testing.T) {
 	const paymentsPerWriter, writers = 5_000, 4
-	d, k := NewVelocityCounters(100), keyNumber(1)
+	d, k := NewVelocityCounters(100, 0, 0), keyNumber(1)
 	var all sync.WaitGroup
 	for range writers {
 		all.Go(func() {
@@ -137,7 +137,7 @@ func TestConcurrentPaymentsAreCountedOnce(t *testing.T) {
 func TestNewSubjectIsKnownOnce(t *testing.T) {
 	const rounds, writers = 3_000, 4
 	for round := range rounds {
-		d, k := NewVelocityCounters(4), keyNumber(round)
+		d, k := NewVelocityCounters(4, 0, 0), keyNumber(round)
 		start := make(chan struct{})
 		var all sync.WaitGroup
 		for range writers {
@@ -167,7 +167,7 @@ rules:
 // amounts, and a check in phase post is not counted.
 func TestRulesReadTheCountersOfTheNode(t *testing.T) {
 	now := time.UnixMilli(startTime)
-	c := newChecker(t, newTestSource(), 0, Config{Dynamics: NewVelocityCounters(100), Now: func() time.Time { return now }, MaxAge: 1000 * time.Hour})
+	c := newChecker(t, newTestSource(), 0, Config{Dynamics: NewVelocityCounters(100, 0, 0), Now: func() time.Time { return now }, MaxAge: 1000 * time.Hour})
 	b := Batch{Version: 1, Rules: []RuleSet{{Version: 1, Text: []byte(velocityRules)}}}
 	c.ApplyBatch(b)
 	payments := 0
@@ -212,7 +212,7 @@ func TestRulesReadTheCountersOfTheNode(t *testing.T) {
 // A payer has several identifiers, in any order, and some of them change with each payment.
 func TestAllSubjectsOfARoleAreCounted(t *testing.T) {
 	now := time.UnixMilli(startTime)
-	c := newChecker(t, newTestSource(), 0, Config{Dynamics: NewVelocityCounters(1000), Now: func() time.Time { return now }, MaxAge: 1000 * time.Hour})
+	c := newChecker(t, newTestSource(), 0, Config{Dynamics: NewVelocityCounters(1000, 0, 0), Now: func() time.Time { return now }, MaxAge: 1000 * time.Hour})
 	c.ApplyBatch(Batch{Version: 1, Rules: []RuleSet{{Version: 1, Text: []byte(velocityRules)}}})
 	payments := byte(0)
 	pay := func(amount int64) risk.Advice {
@@ -258,7 +258,7 @@ func TestChecksWithVelocityCountersAllocateNothing(t *testing.T) {
 
 // newTrackedCounters returns a VelocityCounters that records changes, as in a node.
 func newTrackedCounters(subjects int) *VelocityCounters {
-	d := NewVelocityCounters(subjects)
+	d := NewVelocityCounters(subjects, 0, 0)
 	d.TrackChanges()
 	return d
 }

@@ -17,7 +17,7 @@ import (
 // The counters have their own fast path for the rule that package payment defines.
 func TestCountersAgreeWithPackagePayment(t *testing.T) {
 	now := startTime
-	checker := newCountingChecker(t, NewVelocityCounters(100_000), modelRules, &now)
+	checker := newCountingChecker(t, NewVelocityCounters(100_000, 0, 0), modelRules, &now)
 	for seed := range tier.Count(300, 3000) {
 		random := rand.New(rand.NewPCG(uint64(seed), 1))
 		pick := func(words ...string) string { return words[random.IntN(len(words))] }

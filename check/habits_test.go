@@ -12,7 +12,7 @@ import (
 // newCountersWithHabits returns a VelocityCounters with memory for the counts of slots subjects, and for
 // the given number of further habits.
 func newCountersWithHabits(slots, habits int) *VelocityCounters {
-	d := NewVelocityCounters(slots)
+	d := NewVelocityCounters(slots, 0, 0)
 	d.SetMaxHabits(habits)
 	d.TrackChanges()
 	return d
@@ -126,7 +126,7 @@ func TestFindMemoryShortage(t *testing.T) {
 		{"a rule about usual amounts, without a habit table", "payer.excess > 400", 0, true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			now, d := startTime, NewVelocityCounters(16)
+			now, d := startTime, NewVelocityCounters(16, 0, 0)
 			if c.habits > 0 {
 				d.SetMaxHabits(c.habits)
 			}

@@ -135,7 +135,7 @@ func TestPayingAndReceivingCountSeparatelyFromProtocol11(t *testing.T) {
 		risk.KindMerchant: {100, 300}, risk.KindStore: {100, 300},
 	} {
 		now := startTime
-		c := newCountingChecker(t, NewVelocityCounters(1000), modelRules, &now)
+		c := newCountingChecker(t, NewVelocityCounters(1000, 0, 0), modelRules, &now)
 		payer, payee := numberedSubject(kind, risk.RolePayer, 1), numberedSubject(kind, risk.RolePayee, 1)
 		expect := func(when string, want [2]int64) {
 			if got := [2]int64{velocityOf(t, c, payer).PaidAmountToday, velocityOf(t, c, payee).PaidAmountToday}; got != want {
@@ -169,7 +169,7 @@ func TestCopyKeepsTodaysSpendingInAnyZone(t *testing.T) {
 		for now := startTime; now < startTime+24*hour; now += 5 * hour {
 			p := &pair{t: t, now: &now}
 			for i, payments := range []int{200, 10} {
-				p.nodes[i] = newCountingChecker(t, NewVelocityCounters(1000), setHead+ruleLines("payment.amount < 0, advice: deny"), &now)
+				p.nodes[i] = newCountingChecker(t, NewVelocityCounters(1000, 0, 0), setHead+ruleLines("payment.amount < 0, advice: deny"), &now)
 				p.nodes[i].SetOwnRules(OwnRules{Program: own})
 				for id := range payments {
 					mustCheck(t, p.nodes[i], newPayment(id, payer))
@@ -197,7 +197,7 @@ func TestOnlyLimitsStopPaymentsWhileCountersLoad(t *testing.T) {
 		"payer.excess > 400, advice: step_up":                        risk.Allow,
 		"merchant.paid_amount_today > 1000, advice: deny":            risk.Allow,
 	} {
-		now, d := startTime, NewVelocityCounters(1000)
+		now, d := startTime, NewVelocityCounters(1000, 0, 0)
 		c := newCountingChecker(t, d, modelRules, &now)
 		c.SetOwnRules(OwnRules{Program: ownProgram(t, 1, rule)})
 		c.SetLastGoodCopy(&LastGoodCopy{ConfirmedAt: time.UnixMilli(now), MaxAge: time.Hour})

@@ -8,7 +8,7 @@ import (
 
 func TestLookUpCountsNothing(t *testing.T) {
 	now := startTime
-	c := newCountingChecker(t, NewVelocityCounters(1000), modelRules, &now)
+	c := newCountingChecker(t, NewVelocityCounters(1000, 0, 0), modelRules, &now)
 	paidBefore := func(id int, phase risk.Phase, isLookUp bool) int64 {
 		q := newPayment(id, numberedSubject(risk.KindPhone, risk.RolePayer, 1))
 		q.Payment.Phase, q.IsLookUp = phase, isLookUp

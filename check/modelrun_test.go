@@ -82,7 +82,7 @@ func runModel(t *testing.T, checks int, bytes int64) *modelRun {
 
 // open starts a node with the counters that it has saved last.
 func (r *modelRun) open(node int) {
-	d := NewVelocityCountersWithMemory(32_768, 0, r.bytes)
+	d := NewVelocityCounters(32_768, 0, r.bytes)
 	d.SetMaxHabits(400_000)
 	d.TrackChanges()
 	r.saved[node].load(r.t, d, *r.now)

@@ -27,7 +27,7 @@ const simulationDivisor = 1024
 func TestUnusualAmountIsNoticedForAMonth(t *testing.T) {
 	const customers, checksPerSecond, month = 1_000_000 / simulationDivisor, 100.0 / simulationDivisor, 30 * 24 * time.Hour
 	rng, now := rand.New(rand.NewPCG(47, 1)), startTime
-	d := NewVelocityCounters(32_768 / simulationDivisor)
+	d := NewVelocityCounters(32_768/simulationDivisor, 0, 0)
 	// A habit is the statistics of a customer's usual amounts.
 	d.SetMaxHabits(d.HabitCapacity(2_500_000_000 / 8 / simulationDivisor))
 	checker := newChecker(t, newTestSource(), 0, Config{Dynamics: d, Now: func() time.Time { return time.UnixMilli(now) }, MaxAge: 1000 * time.Hour})

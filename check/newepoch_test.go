@@ -102,7 +102,7 @@ func TestCountsThatANewKeyHasCutShortSaySo(t *testing.T) {
 		{"a third key soon after the second", "count_24h", noon - 2*hour, noon - hour, true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			now, d := noon, NewVelocityCounters(16)
+			now, d := noon, NewVelocityCounters(16, 0, 0)
 			source := "name: one\nutc_offset: '+00:00'\non_error: {pre: step_up, in: step_up, post: observe}\nrules:\n" +
 				"  - {id: one, phase: in, when: payer." + c.fact + " > 500, advice: deny, reason: {en: One., zh: 一。}}\n"
 			checker := newCountingChecker(t, d, source, &now)

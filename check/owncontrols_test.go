@@ -114,10 +114,8 @@ func TestCommentOfAnExceptionDoesNotChangeTheAdvice(t *testing.T) {
 		q := newPayerQuery(1, 2, 3, 4)
 		c := newCheckerWithListedPayee(t, time.UnixMilli(startTime), q, nil)
 		device := q.Subjects[2].Asked[0]
-		override := Override{Kind: device.Kind, Token: device.Token, Advice: risk.HoldFunds, Expires: farFuture, Comment: comment}
-		if err := c.SetOverrides([]Override{override}); err != nil {
-			t.Fatal(err)
-		}
+		override := tokenException{Kind: device.Kind, Token: device.Token, Advice: risk.HoldFunds, Expires: farFuture, Comment: comment}
+		c.setTokenExceptions([]tokenException{override})
 		advice = append(advice, finalVerdict(t, c, q).Advice)
 	}
 	if advice[0] != advice[1] {

@@ -111,7 +111,7 @@ func isMilder(final, network *risk.Verdict) bool {
 
 func newOwnChecker(t testing.TB, own OwnRules) *Checker {
 	now := time.UnixMilli(startTime)
-	config := Config{Institution: "acme", Dynamics: NewVelocityCounters(1024), Now: func() time.Time { return now }}
+	config := Config{Institution: "acme", Dynamics: NewVelocityCounters(1024, 0, 0), Now: func() time.Time { return now }}
 	c := newChecker(t, newTestSource(), 0, config)
 	c.MarkViewComplete(now)
 	c.SetOwnRules(own)

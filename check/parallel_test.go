@@ -47,9 +47,7 @@ func (n numberedSource) Tokens(_ uint64, yield func(kind risk.Kind, token risk.T
 
 func TestCheckOfUnlistedSubjectsAllocatesNothing(t *testing.T) {
 	c, newQuery := newUnlistedCheck(t, numberedSource(10_000))
-	if err := c.SetOverrides([]Override{{Kind: risk.KindIP, Advice: risk.Deny, Expires: farFuture}}); err != nil {
-		t.Fatal(err)
-	}
+	c.setTokenExceptions([]tokenException{{Kind: risk.KindIP, Advice: risk.Deny, Expires: farFuture}})
 	q, verdict := newQuery(), &risk.Verdict{}
 	if n := testing.AllocsPerRun(1000, func() {
 		if err := c.Check(q, verdict); err != nil {
@@ -117,9 +115,7 @@ func TestVerdictsMatchTheirVersionDuringChangesAndRebuilds(t *testing.T) {
 	background.Go(func() { c.Run(ctx) })
 	background.Go(func() {
 		for ctx.Err() == nil {
-			if err := c.SetOverrides([]Override{{Kind: risk.KindIP, Advice: risk.Allow, Expires: farFuture}}); err != nil {
-				t.Error(err)
-			}
+			c.setTokenExceptions([]tokenException{{Kind: risk.KindIP, Advice: risk.Allow, Expires: farFuture}})
 			c.MarkViewComplete(time.Now())
 			runtime.Gosched()
 		}

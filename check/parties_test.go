@@ -29,7 +29,7 @@ func TestDeviceCountsItsCounterparties(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			now := time.UnixMilli(startTime)
-			checker := newChecker(t, newTestSource(), 0, Config{Dynamics: NewVelocityCounters(1000), Now: func() time.Time { return now }, MaxAge: 1000 * time.Hour})
+			checker := newChecker(t, newTestSource(), 0, Config{Dynamics: NewVelocityCounters(1000, 0, 0), Now: func() time.Time { return now }, MaxAge: 1000 * time.Hour})
 			checker.ApplyBatch(Batch{Version: 1, Rules: []RuleSet{{Version: 1, Text: []byte(partiesRules)}}})
 			var q *Query
 			for payer := range byte(6) { // the sixth check sees the five earlier payers

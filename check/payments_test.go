@@ -23,7 +23,7 @@ type payerTest struct {
 func newPayerTest(t *testing.T, rules string) *payerTest {
 	test := &payerTest{t: t, now: time.UnixMilli(startTime)}
 	// Dynamics is the table of per-subject payment counters.
-	test.c = newChecker(t, newTestSource(), 0, Config{Dynamics: NewVelocityCounters(1000), Now: func() time.Time { return test.now }, MaxAge: 1000 * time.Hour})
+	test.c = newChecker(t, newTestSource(), 0, Config{Dynamics: NewVelocityCounters(1000, 0, 0), Now: func() time.Time { return test.now }, MaxAge: 1000 * time.Hour})
 	test.c.ApplyBatch(Batch{Version: 1, Rules: []RuleSet{{Version: 1, Text: []byte(rules)}}})
 	return test
 }
@@ -197,7 +197,7 @@ func isNearlyEqual(a, b int64) bool { return a-b <= 1 && b-a <= 1 }
 // A payment's amount is part of the payer's usual amounts unless the latest check stopped the
 // payment.
 func TestUsualAmountsFollowLatestAnswer(t *testing.T) {
-	d, k := NewVelocityCounters(4), keyNumber(1)
+	d, k := NewVelocityCounters(4, 0, 0), keyNumber(1)
 	count := func(id int, amount int64, isUsual bool) {
 		p := withID(paymentAt(k, startTime, amount), id)
 		p.IsUsual = isUsual
@@ -219,7 +219,7 @@ func TestUsualAmountsFollowLatestAnswer(t *testing.T) {
 
 func TestConcurrentQueriesCountOnePayment(t *testing.T) {
 	for round := range 2000 {
-		d, k := NewVelocityCountersWithPayments(4, 8), Key{risk.KindPhone, risk.Token{9, byte(round), byte(round >> 8)}}
+		d, k := NewVelocityCounters(4, 8, 0), Key{risk.KindPhone, risk.Token{9, byte(round), byte(round >> 8)}}
 		start := make(chan struct{})
 		var wg sync.WaitGroup
 		for i := range 4 {

@@ -15,7 +15,7 @@ import (
 // BenchmarkMillionCustomers checks payments with rules that read counts. The tables fill up while it runs, so
 // compare runs of the same length, such as -benchtime 3000000x.
 func BenchmarkMillionCustomers(b *testing.B) {
-	d, now := NewVelocityCounters(1), time.UnixMilli(startTime)
+	d, now := NewVelocityCounters(1, 0, 0), time.UnixMilli(startTime)
 	d.store = counters.New(1<<30, 1<<20, 1<<30/bytesPerTableEntry, 4_000_000)
 	d.TrackChanges()
 	c := newChecker(b, newTestSource(), 0, Config{Dynamics: d, MaxAge: 1000 * time.Hour, Now: func() time.Time { return now }})

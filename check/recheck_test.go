@@ -22,7 +22,7 @@ rules:
 // nor report its unknown channel again.
 func TestCheckAgainUsesOriginalCounters(t *testing.T) {
 	source, key := newTestSource(), keyNumber(1)
-	counters, unknownValues := NewVelocityCounters(100), 0
+	counters, unknownValues := NewVelocityCounters(100, 0, 0), 0
 	// Dynamics is the table of per-subject payment counters. Noted is called for each unknown field value.
 	c := newChecker(t, source, 0, Config{Dynamics: counters, Noted: func(string) { unknownValues++ }})
 	c.ApplyBatch(Batch{Rules: []RuleSet{{1, []byte(busyPayerRules)}}})

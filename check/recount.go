@@ -38,7 +38,7 @@ func (c *Checker) NewRecounter(checks int, now func() time.Time, own ...*rules.P
 		p.neededFacts.Merge(program.NeededFacts())
 	}
 	bytes := min(live.bytes, maxRecountBytes, minRecountBytes+int64(checks)*recountedSubjects*bytesPerCount)
-	empty := NewVelocityCountersWithMemory(min(live.subjects, firstRecountSubjects), 0, bytes)
+	empty := NewVelocityCounters(min(live.subjects, firstRecountSubjects), 0, bytes)
 	if p.neededFacts.Habits || p.neededFacts.StolenCardSigns {
 		empty.SetMaxHabits(int(bytes / 2 / BytesPerHabit))
 	}

@@ -81,7 +81,7 @@ func TestWhatChecksOfOneOrderSpend(t *testing.T) {
 		"failed after the approval":     {"in 900 card=1; approved; failed", 1, 900},
 	} {
 		now := startTime
-		checker := newCountingChecker(t, NewVelocityCounters(1000), limitRules, &now)
+		checker := newCountingChecker(t, NewVelocityCounters(1000, 0, 0), limitRules, &now)
 		answers := map[*Query]risk.Advice{}
 		for step := range strings.SplitSeq(c.steps, "; ") {
 			now += 1000
@@ -109,7 +109,7 @@ func TestWhatChecksOfOneOrderSpend(t *testing.T) {
 // There are more cards than a set has attempts, and each is checked twice.
 func TestEachCardOnOneOrderIsAnAttempt(t *testing.T) {
 	now := startTime
-	c := newCountingChecker(t, NewVelocityCounters(1000), limitRules, &now)
+	c := newCountingChecker(t, NewVelocityCounters(1000, 0, 0), limitRules, &now)
 	for card := range 15 {
 		for _, phase := range []string{"pre", "in"} {
 			now += 300
@@ -124,7 +124,7 @@ func TestEachCardOnOneOrderIsAnAttempt(t *testing.T) {
 
 func TestChecksAtTheSameMomentPassALimitOneByOne(t *testing.T) {
 	now := startTime
-	c := newCountingChecker(t, NewVelocityCounters(10_000), limitRules, &now)
+	c := newCountingChecker(t, NewVelocityCounters(10_000, 0, 0), limitRules, &now)
 	for n := range 2000 {
 		limited := numberedSubject(risk.KindCard, risk.RolePayer, 1+n)
 		if n%2 == 1 {
@@ -150,7 +150,7 @@ func TestChecksAtTheSameMomentPassALimitOneByOne(t *testing.T) {
 // Terminals number their payments from 1, so many of them use one id at the same time.
 func TestMerchantsWithOneIDKeepTheirAttempts(t *testing.T) {
 	now := startTime
-	c := newCountingChecker(t, NewVelocityCounters(1000), limitRules, &now)
+	c := newCountingChecker(t, NewVelocityCounters(1000, 0, 0), limitRules, &now)
 	for _, step := range []string{"pre 600", "in 500"} {
 		for n := range 40 {
 			now += 100

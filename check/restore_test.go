@@ -36,7 +36,7 @@ func (s *savedPortions) save(d *VelocityCounters, now int64, isFull bool) {
 // restart loads the saved portions into a new VelocityCounters.
 func (s *savedPortions) restart(t *testing.T, now int64, subjects int) (*VelocityCounters, *Restorer) {
 	t.Helper()
-	d := NewVelocityCounters(subjects)
+	d := NewVelocityCounters(subjects, 0, 0)
 	return d, s.load(t, d, now)
 }
 
@@ -69,7 +69,7 @@ func newPhoneKey(i int) Key {
 func TestRestartKeepsTheCounts(t *testing.T) {
 	for seed := range uint64(20) {
 		rng := rand.New(rand.NewPCG(seed, 7))
-		now, d, saved := startTime, NewVelocityCounters(2000), &savedPortions{}
+		now, d, saved := startTime, NewVelocityCounters(2000, 0, 0), &savedPortions{}
 		d.TrackChanges()
 		paymentOf := func(payer int, amount int64) *counters.Payment {
 			p := paymentAt(newPhoneKey(payer), now, amount)
@@ -113,13 +113,13 @@ func TestRestartKeepsTheCounts(t *testing.T) {
 
 // Payments that arrive during a restore are added to the restored counts.
 func TestPaymentsDuringRestoreAreCounted(t *testing.T) {
-	d, saved := NewVelocityCounters(100), &savedPortions{}
+	d, saved := NewVelocityCounters(100, 0, 0), &savedPortions{}
 	d.TrackChanges()
 	for i := range int64(12) {
 		countAllowedPayment(d, keyNumber(1), startTime+i*1000, 100+i)
 	}
 	saved.save(d, startTime+12_000, false)
-	restarted := NewVelocityCounters(100)
+	restarted := NewVelocityCounters(100, 0, 0)
 	r := restarted.Restore(startTime + 15_000)
 	for i := int64(12); i < 20; i++ {
 		countAllowedPayment(d, keyNumber(1), startTime+20_000+i, 100+i)
@@ -139,7 +139,7 @@ func TestPaymentsDuringRestoreAreCounted(t *testing.T) {
 }
 
 func TestRestoredCountsExpireWithTime(t *testing.T) {
-	d, saved := NewVelocityCounters(100), &savedPortions{}
+	d, saved := NewVelocityCounters(100, 0, 0), &savedPortions{}
 	d.TrackChanges()
 	countAllowedPayment(d, keyNumber(1), startTime, 100)
 	d.store.Add(withID(paymentAt(keyNumber(2), startTime, 1), 77))
@@ -171,7 +171,7 @@ func TestRestoredCountsExpireWithTime(t *testing.T) {
 // A subject's counters and usual amounts are deleted half a year after the last payment, in memory
 // and on disk.
 func TestIdleSubjectsAreDeleted(t *testing.T) {
-	d, saved := NewVelocityCounters(100), &savedPortions{}
+	d, saved := NewVelocityCounters(100, 0, 0), &savedPortions{}
 	d.TrackChanges()
 	for i := range int64(3) {
 		countAllowedPayment(d, keyNumber(1), startTime+i, 100)
@@ -203,7 +203,7 @@ func TestIdleSubjectsAreDeleted(t *testing.T) {
 // A payment without a transaction id is recognised by its parties, amount and time, even after a
 // restart.
 func TestRetryAfterARestartIsNotCounted(t *testing.T) {
-	d, saved := NewVelocityCounters(100), &savedPortions{}
+	d, saved := NewVelocityCounters(100, 0, 0), &savedPortions{}
 	d.TrackChanges()
 	paymentWithoutID := func(now int64) *counters.Payment {
 		p := paymentAt(keyNumber(1), now, 1)
@@ -224,7 +224,7 @@ func TestRetryAfterARestartIsNotCounted(t *testing.T) {
 
 // With less memory than before, the subjects that have been idle longest are dropped.
 func TestRestartWithLessMemoryKeepsTheNewestSubjects(t *testing.T) {
-	d, saved := NewVelocityCounters(4000), &savedPortions{}
+	d, saved := NewVelocityCounters(4000, 0, 0), &savedPortions{}
 	d.TrackChanges()
 	for i := range 400 {
 		d.store.Add(withID(paymentAt(newPhoneKey(i), startTime+int64(i), 1), i))
@@ -262,7 +262,7 @@ func TestAnswersWarnDuringRestore(t *testing.T) {
 
 // Damaged data must neither cause a panic nor break a later check.
 func FuzzRestore(f *testing.F) {
-	d, saved := NewVelocityCounters(100), &savedPortions{}
+	d, saved := NewVelocityCounters(100, 0, 0), &savedPortions{}
 	d.TrackChanges()
 	for i := range 300 {
 		p := withID(paymentAt(keyNumber(i%7*(i%10/9)), startTime+int64(i)*10_000, int64(i)), i) // subject 0 is busy
@@ -277,7 +277,7 @@ func FuzzRestore(f *testing.F) {
 		f.Add(portion[:min(len(portion), 2000)], startTime)
 	}
 	f.Fuzz(func(t *testing.T, portion []byte, savedAt int64) {
-		d := NewVelocityCounters(16)
+		d := NewVelocityCounters(16, 0, 0)
 		d.TrackChanges()
 		r := d.Restore(startTime)
 		_ = r.Add(portion, savedAt)
@@ -296,13 +296,13 @@ func FuzzRestore(f *testing.F) {
 }
 
 func TestConcurrentCheckSaveAndRestore(t *testing.T) {
-	d, saved := NewVelocityCounters(640), &savedPortions{}
+	d, saved := NewVelocityCounters(640, 0, 0), &savedPortions{}
 	d.TrackChanges()
 	for i := range 200 {
 		d.store.Add(withID(paymentAt(keyNumber(i%10), startTime, 1), i))
 	}
 	saved.save(d, startTime, true)
-	restarted := NewVelocityCounters(640)
+	restarted := NewVelocityCounters(640, 0, 0)
 	restarted.TrackChanges()
 	r := restarted.Restore(startTime)
 	var wg sync.WaitGroup

@@ -9,7 +9,7 @@ import (
 )
 
 func TestRetention(t *testing.T) {
-	d, now := NewVelocityCounters(4), startTime
+	d, now := NewVelocityCounters(4, 0, 0), startTime
 	retention := func() time.Duration { return d.Retention(time.UnixMilli(now)) }
 	if got := retention(); got != 0 {
 		t.Errorf("without payments: got %v, want 0", got)

@@ -20,7 +20,7 @@ rules:
 // A review is what the look back asks with: it must not pass for a payment.
 func TestReviewIgnoresRulesAndCountsNoPayment(t *testing.T) {
 	source, k := newTestSource(), keyNumber(1)
-	dynamics := NewVelocityCounters(100)
+	dynamics := NewVelocityCounters(100, 0, 0)
 	c := newChecker(t, source, 0, Config{Dynamics: dynamics})
 	c.ApplyBatch(Batch{Rules: []RuleSet{{1, []byte(newPayer)}}})
 	q := queryFor(k)

@@ -139,9 +139,7 @@ func (c *settlementCase) check(t *testing.T) *risk.Verdict {
 	}
 	checker.ApplyBatch(batch)
 	if c.exception != 0 {
-		if err := checker.SetOverrides([]Override{{Kind: merchantKey.Kind, Token: merchantKey.Token, Advice: c.exception, Expires: farFuture}}); err != nil {
-			t.Fatal(err)
-		}
+		checker.setTokenExceptions([]tokenException{{Kind: merchantKey.Kind, Token: merchantKey.Token, Advice: c.exception, Expires: farFuture}})
 	}
 	q := queryFor(merchantKey, accountKey, deviceKey)
 	q.Payment.Amount, q.Subjects[1].Role, q.Subjects[2].Role = c.amount, risk.RolePayer, risk.RoleOther

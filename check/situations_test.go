@@ -84,7 +84,7 @@ type situation struct {
 	payment                           risk.Payment
 	listings                          []risk.ListingDetail
 	protected                         []Key
-	ownList, exceptions               []Override
+	ownList, exceptions               []tokenException
 	hubRules, ownRules                int // indexes into the world's versions
 	isStale, isUnreadable, isVerified bool
 	isForeign, isSuspended            bool
@@ -103,17 +103,17 @@ func randomSituation(random *rand.Rand) situation {
 		s.protected = []Key{pick(random, situationKeys...)}
 	}
 	if random.IntN(6) == 0 {
-		s.ownList = []Override{randomControl(random, pickDuty(random))}
+		s.ownList = []tokenException{randomControl(random, pickDuty(random))}
 	}
 	if random.IntN(8) == 0 {
-		s.exceptions = []Override{randomControl(random, pick(random, risk.Allow, pickDuty(random)))}
+		s.exceptions = []tokenException{randomControl(random, pick(random, risk.Allow, pickDuty(random)))}
 	}
 	return s
 }
 
-func randomControl(random *rand.Rand, advice risk.Advice) Override {
+func randomControl(random *rand.Rand, advice risk.Advice) tokenException {
 	key := pick(random, situationKeys...)
-	return Override{Kind: key.Kind, Token: key.Token, Advice: advice, Expires: farFuture}
+	return tokenException{Kind: key.Kind, Token: key.Token, Advice: advice, Expires: farFuture}
 }
 
 func randomListing(random *rand.Rand, key Key) risk.ListingDetail {
@@ -196,9 +196,7 @@ func (w *world) setListings(s *situation) {
 
 func (w *world) setOwnControls(c *Checker, s *situation, q *Query) {
 	c.SetOwnRules(OwnRules{Program: w.own[s.ownRules], Former: w.own[0], Since: reportTime, OnFirstDayPayment: w.noteBraked})
-	if err := c.SetOverrides(s.exceptions); err != nil {
-		w.t.Fatal(err)
-	}
+	c.setTokenExceptions(s.exceptions)
 	entry := func(kind risk.Kind, token risk.Token, advice risk.Advice) ExceptionChange {
 		return ExceptionChange{Tokens: []risk.Token{token}, Exception: Exception{Kind: kind, Advice: advice, Expires: farFuture, Keep: farFuture}}
 	}

@@ -16,7 +16,7 @@ import (
 func BenchmarkStarterRulesWithCounters(b *testing.B) {
 	for _, customers := range []uint64{1000, 200_000} {
 		b.Run(fmt.Sprintf("customers=%d", customers), func(b *testing.B) {
-			d, now := NewVelocityCounters(32_768), time.UnixMilli(startTime)
+			d, now := NewVelocityCounters(32_768, 0, 0), time.UnixMilli(startTime)
 			d.SetMaxHabits(1_000_000)
 			d.TrackChanges()
 			c := newChecker(b, newTestSource(), 0, Config{Dynamics: d, MaxAge: 1000 * time.Hour, Now: func() time.Time { return now }})

@@ -59,7 +59,7 @@ type transcriptRunner struct {
 	now       time.Time
 	source    *testSource
 	checker   *Checker
-	overrides []Override
+	overrides []tokenException
 	out       strings.Builder
 }
 
@@ -226,11 +226,9 @@ func (s *transcriptRunner) setRules(words []string) {
 
 func (s *transcriptRunner) addOverride(k Key, options map[string]string) {
 	advice, _ := risk.ParseAdvice(options["advice"])
-	s.overrides = append(s.overrides, Override{Kind: k.Kind, Token: k.Token, Advice: advice,
+	s.overrides = append(s.overrides, tokenException{Kind: k.Kind, Token: k.Token, Advice: advice,
 		Expires: s.parseNumber(options["expires"]), Comment: options["comment"]})
-	if err := s.checker.SetOverrides(s.overrides); err != nil {
-		s.t.Fatal(err)
-	}
+	s.checker.setTokenExceptions(s.overrides)
 }
 
 // check runs a payment check and prints the verdict. Each subject (a party or thing in the payment)

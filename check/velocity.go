@@ -48,21 +48,14 @@ const (
 	subjectsStep = 4
 )
 
-// NewVelocityCounters returns counters with [BytesPerSubject] of memory for each subject.
-func NewVelocityCounters(subjects int) *VelocityCounters {
-	return NewVelocityCountersWithPayments(subjects, 0)
-}
-
-// NewVelocityCountersWithPayments also sets how many payments are recognised if they are checked again.
-// A payment uses one entry per counted subject. Zero means 32 entries per subject.
-func NewVelocityCountersWithPayments(subjects, payments int) *VelocityCounters {
-	return NewVelocityCountersWithMemory(subjects, payments, 0)
-}
-
-// NewVelocityCountersWithMemory also sets the memory for counts, in bytes. Zero means
-// [BytesPerSubject] for each subject. The memory is taken as payments arrive. If payments is zero, the
-// counters recognise at least as many payments as that memory holds.
-func NewVelocityCountersWithMemory(subjects, payments int, bytes int64) *VelocityCounters {
+// NewVelocityCounters returns counters for a number of subjects.
+//
+// payments is how many payments are recognised if they are checked again. A payment uses one entry
+// per counted subject. Zero means 32 entries per subject, or as many as the memory holds if that is more.
+//
+// bytes is the memory for counts, which is taken as payments arrive. Zero means [BytesPerSubject]
+// for each subject.
+func NewVelocityCounters(subjects, payments int, bytes int64) *VelocityCounters {
 	subjects = max(1, (subjects+subjectsStep-1)/subjectsStep) * subjectsStep
 	bytes = cmp.Or(bytes, int64(subjects)*BytesPerSubject)
 	store := counters.New(bytes, cmp.Or(payments, subjects*paymentsPerSubject), cmp.Or(payments, int(bytes/bytesPerTableEntry)), subjects)

@@ -24,7 +24,7 @@ func hasNote(v *risk.Verdict, note *Note) bool {
 
 func TestDeviceThatTriesFiftyCardsIsOnePayer(t *testing.T) {
 	now := startTime
-	c := newCountingChecker(t, NewVelocityCounters(1000), modelRules, &now)
+	c := newCountingChecker(t, NewVelocityCounters(1000, 0, 0), modelRules, &now)
 	for card := range 50 {
 		q := newPayment(card, numberedSubject(risk.KindCard, risk.RolePayer, 1+card), numberedSubject(risk.KindDevice, risk.RolePayer, 1))
 		mustCheck(t, c, q)
@@ -36,7 +36,7 @@ func TestDeviceThatTriesFiftyCardsIsOnePayer(t *testing.T) {
 
 func TestOtherInstitutionsNeitherCountNorRead(t *testing.T) {
 	now, payer := startTime, numberedSubject(risk.KindAccount, risk.RolePayer, 1)
-	c := newCountingChecker(t, NewVelocityCounters(1000), modelRules, &now)
+	c := newCountingChecker(t, NewVelocityCounters(1000, 0, 0), modelRules, &now)
 	for id, step := range []struct {
 		institution string
 		want        int64

@@ -49,7 +49,7 @@ type Restorer struct {
 	// Ahead is the number of records that were ignored because they are ahead of this node's clock.
 	Ahead int
 	// Resized is true if saved payments were ignored, because the size passed to
-	// [NewVelocityCountersWithPayments] has changed more than twice within a day. Such a payment is
+	// [NewVelocityCounters] has changed more than twice within a day. Such a payment is
 	// counted twice if it is checked again.
 	Resized bool
 }

@@ -1,6 +1,8 @@
 package consensus
 
 import (
+	"context"
+	"fmt"
 	"testing"
 	"time"
 
@@ -73,4 +75,17 @@ func TestTransferAtTheTimeoutOfAnotherBlocksNoProposal(t *testing.T) {
 			n.publish(leader, "after")
 		})
 	}
+}
+
+// TransferLeadership hands leadership to the other voter with the longest log. It returns when this
+// server no longer leads.
+func (r *Replica) TransferLeadership(ctx context.Context) error {
+	if r.raft.State() != raft.Leader {
+		return ErrNotLeader
+	}
+	err := r.await(ctx, func() error { return r.transferToFirst(r.successors()) })
+	if err != nil {
+		return fmt.Errorf("transfer leadership: %w", err)
+	}
+	return nil
 }

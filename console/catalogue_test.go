@@ -51,12 +51,8 @@ func laterTextsOfSource(t *testing.T) (texts []string) {
 
 func TestTextsThatAreTranslatedLaterAreInTheCatalogue(t *testing.T) {
 	texts := laterTextsOfSource(t)
-	for _, labels := range []map[string]string{
-		fields.Hold.Labels(), fields.Warning.Labels(),
-		fields.HoldRequestForm.Labels(), fields.WarningRequestForm.Labels(), fields.AcceptanceForm.Labels(),
-	} {
-		texts = slices.AppendSeq(texts, maps.Keys(labels))
-	}
+	texts = slices.Concat(texts, tableLabels(fields.Hold), tableLabels(fields.Warning))
+	texts = slices.Concat(texts, formLabels(fields.HoldRequestForm), formLabels(fields.WarningRequestForm), formLabels(fields.AcceptanceForm))
 	for _, area := range append(New(nodeWithoutProfile{}, "", "").areas, web.Area{Labels: web.CommonLabels}) {
 		for _, labels := range area.Labels {
 			texts = slices.AppendSeq(texts, maps.Values(labels))
@@ -111,3 +107,21 @@ func TestReasonsForUnknownPastAnswersAreTranslated(t *testing.T) {
 type nodeWithoutProfile struct{ Node }
 
 func (nodeWithoutProfile) Profile() *client.Profile { return &client.Profile{} }
+
+func tableLabels[M any](table fields.Table[M]) (labels []string) {
+	for _, field := range table {
+		if field.English != "" {
+			labels = append(labels, field.English)
+		}
+	}
+	return labels
+}
+
+func formLabels[M any](form fields.Form[M]) (labels []string) {
+	for _, input := range form {
+		if input.EnglishLabel != "" {
+			labels = append(labels, input.EnglishLabel)
+		}
+	}
+	return labels
+}

@@ -127,17 +127,6 @@ func (t Table[M]) Sheet(messages []M, translate func(explain.Text) string, names
 	return sheet
 }
 
-// Labels maps English labels to Chinese labels.
-func (t Table[M]) Labels() map[string]string {
-	labels := map[string]string{}
-	for _, f := range t {
-		if f.English != "" {
-			labels[f.English] = f.Chinese
-		}
-	}
-	return labels
-}
-
 func untranslated(text string) explain.Text { return explain.Textf(text, text) }
 
 // plainValue returns a Field.Value that needs no special formatting.

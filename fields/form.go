@@ -75,17 +75,6 @@ func (f Form[M]) Columns() (columns []listfile.Field) {
 	return columns
 }
 
-// Labels maps English labels to Chinese labels.
-func (f Form[M]) Labels() map[string]string {
-	labels := map[string]string{}
-	for _, input := range f {
-		if input.EnglishLabel != "" {
-			labels[input.EnglishLabel] = input.ChineseLabel
-		}
-	}
-	return labels
-}
-
 func setText[M any](field func(M) *string) func(M, string) error {
 	return func(m M, text string) error { *field(m) = text; return nil }
 }

@@ -28,7 +28,7 @@ func closedDay(institution, date string, count, amount int64) Day {
 
 func mustReport(t *testing.T, month string, days ...Day) *Month {
 	t.Helper()
-	m, err := Report(month, days, nil, noonOn("2030-01-01"))
+	m, err := ReportSinceLaunch(month, nil, days, nil, noonOn("2030-01-01"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -118,7 +118,7 @@ func TestReportTablesAddUpToThePayments(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		m, err := Report("2026-12", days, nil, noonOn("2027-01-02"))
+		m, err := ReportSinceLaunch("2026-12", nil, days, nil, noonOn("2027-01-02"))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -203,7 +203,7 @@ func TestMonthlyChangeRequiresSameInstitutions(t *testing.T) {
 }
 
 func TestInstitutionWithoutClosedDayIsMissing(t *testing.T) {
-	m, err := Report("2026-12", []Day{closedDay("a", "2026-12-01", 1, 1), closedDay("a", "2026-12-02", 1, 1)}, nil, noonOn("2026-12-03"))
+	m, err := ReportSinceLaunch("2026-12", nil, []Day{closedDay("a", "2026-12-01", 1, 1), closedDay("a", "2026-12-02", 1, 1)}, nil, noonOn("2026-12-03"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -226,7 +226,7 @@ func TestRemarksListMissingLateAndCorrectedDays(t *testing.T) {
 	late.ClosedAt = noonOn("2026-12-04").UnixMilli()
 	corrected.Version, corrected.FirstClosed, corrected.ClosedAt = 3, corrected.ClosedAt, noonOn("2026-12-20").UnixMilli()
 	days := []Day{closedDay("a", "2026-12-01", 1, 1), late, corrected, closedDay("b", "2026-11-30", 1, 1), closedDay("left", "2026-10-30", 1, 1)}
-	m, err := Report("2026-12", days, []Remark{{Institution: "a", From: "2026-12-05", To: "2026-12-05"}}, noonOn("2026-12-07"))
+	m, err := ReportSinceLaunch("2026-12", nil, days, []Remark{{Institution: "a", From: "2026-12-05", To: "2026-12-05"}}, noonOn("2026-12-07"))
 	if err != nil {
 		t.Fatal(err)
 	}

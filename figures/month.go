@@ -115,13 +115,10 @@ func (t *Total) add(f *Figure) {
 	t.Count, t.Amount = addCapped(t.Count, f.Count), addCapped(t.Amount, f.Amount)
 }
 
-// Report builds the report for a month. days holds the latest version of each closed day up to the
-// end of the month. unreadable lists the closed days that cannot be read.
-func Report(month string, days []Day, unreadable []Remark, now time.Time) (*Month, error) {
-	return ReportSinceLaunch(month, nil, days, unreadable, now)
-}
-
-// ReportSinceLaunch is like [Report], but adds the [EarlierTotals] to the totals since launch.
+// ReportSinceLaunch builds the report for a month. days holds the latest version of each closed day
+// up to the end of the month. unreadable lists the closed days that cannot be read.
+//
+// It adds the [EarlierTotals] to the totals since launch.
 // Days covered by those totals are not counted twice. The earlier argument is ignored if it is nil.
 // It is also ignored if its period extends past the month, because totals cannot be split by day.
 func ReportSinceLaunch(month string, earlier *EarlierTotals, days []Day, unreadable []Remark, now time.Time) (*Month, error) {

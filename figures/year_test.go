@@ -10,7 +10,7 @@ func TestPeakDayAndChangeOnTheYearBefore(t *testing.T) {
 		return newDay(date, domesticFigure("unionpay", "app", count, amount))
 	}
 	report := func(days ...Day) *Month {
-		m, err := Report("2026-12", days, nil, time.Date(2027, 1, 5, 0, 0, 0, 0, time.UTC))
+		m, err := ReportSinceLaunch("2026-12", nil, days, nil, time.Date(2027, 1, 5, 0, 0, 0, 0, time.UTC))
 		if err != nil {
 			t.Fatal(err)
 		}

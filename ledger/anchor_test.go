@@ -61,39 +61,6 @@ func TestSealedAnchorIsRefused(t *testing.T) {
 	}
 }
 
-func TestAnchorCompare(t *testing.T) {
-	for _, test := range []struct {
-		name   string
-		change func(head *Anchor)
-		want   AnchorRelation
-	}{
-		{"the same head", func(*Anchor) {}, Unmoved},
-		{"grown tree", func(h *Anchor) { h.Size, h.Root, h.LogIndex = 6, Hash{6}, 78 }, Ahead},
-		{"log grew without a leaf", func(h *Anchor) { h.LogIndex++ }, Ahead},
-		{"new term", func(h *Anchor) { h.Term++ }, Ahead},
-		{"smaller tree", func(h *Anchor) { h.Size, h.Root = 4, Hash{4} }, Behind},
-		{"empty data directory", func(h *Anchor) { h.Size, h.Root, h.LogIndex, h.Term = 0, EmptyRoot(), 0, 0 }, Behind},
-		{"older log", func(h *Anchor) { h.LogIndex-- }, Behind},
-		{"older term, where it could vote twice", func(h *Anchor) { h.Term-- }, Behind},
-		{"grown tree, but an older log", func(h *Anchor) { h.Size, h.LogIndex = 6, 1 }, Behind},
-		{"same size, other root", func(h *Anchor) { h.Root[0] ^= 1 }, Forked},
-		{"forked and an older log", func(h *Anchor) { h.Root[0] ^= 1; h.LogIndex = 0 }, Forked},
-		{"another node", func(h *Anchor) { h.Node[15]++ }, Foreign},
-		{"another network, smaller tree", func(h *Anchor) { h.Network[0]++; h.Size = 1 }, Foreign},
-	} {
-		t.Run(test.name, func(t *testing.T) {
-			head := testAnchor()
-			test.change(&head)
-			if got := testAnchor().Compare(head); got != test.want {
-				t.Fatalf("got %v, want %v", got, test.want)
-			}
-		})
-	}
-	if Foreign.String() != "foreign" || AnchorRelation(9).String() != "standing(9)" {
-		t.Error("a standing has a wrong name")
-	}
-}
-
 func FuzzParseAnchor(f *testing.F) {
 	f.Add(must[[]byte](f)(testAnchor().MarshalBinary()))
 	f.Add(must[[]byte](f)(Anchor{}.MarshalBinary()))

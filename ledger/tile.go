@@ -141,18 +141,3 @@ func HashTile(t Tile, read HashReader) ([]byte, error) {
 	}
 	return data, nil
 }
-
-// ParseHashTile returns the hashes of a tile with this width.
-func ParseHashTile(data []byte, width int) ([]Hash, error) {
-	if width < 1 || width > TileWidth {
-		return nil, fmt.Errorf("tile width %d is not between 1 and %d", width, TileWidth)
-	}
-	if want := width * len(Hash{}); len(data) != want {
-		return nil, fmt.Errorf("tile of %d hashes has %d bytes, not %d", width, len(data), want)
-	}
-	hashes := make([]Hash, width)
-	for i := range hashes {
-		hashes[i] = Hash(data[i*len(Hash{}):])
-	}
-	return hashes, nil
-}

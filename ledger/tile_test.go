@@ -97,8 +97,12 @@ func TestHashTileHoldsTheNaiveRoots(t *testing.T) {
 		"tile/0/000": 1, "tile/0/001": 1, "tile/0/002.p/44": 1, "tile/0/002.p/7": 1, "tile/1/000.p/2": 256,
 	} {
 		tile := must[Tile](t)(ParseTile(path))
-		hashes := must[[]Hash](t)(ParseHashTile(must[[]byte](t)(HashTile(tile, tree.read)), tile.Width))
-		for i, h := range hashes {
+		data := must[[]byte](t)(HashTile(tile, tree.read))
+		if len(data) != tile.Width*len(Hash{}) {
+			t.Fatalf("%s has %d bytes for %d hashes", path, len(data), tile.Width)
+		}
+		for i := range tile.Width {
+			h := Hash(data[i*len(Hash{}):])
 			at := (int(tile.Index)*TileWidth + i) * span
 			if h != naiveRoot(leaves[at:at+span]) {
 				t.Errorf("%s: hash %d is wrong", path, i)
@@ -115,14 +119,6 @@ func TestImpossibleHashTileIsRefusedUnread(t *testing.T) {
 		read := func([]uint64, []Hash) error { t.Errorf("hashes of %+v were read", tile); return nil }
 		if _, err := HashTile(tile, read); err == nil {
 			t.Errorf("%+v is made", tile)
-		}
-	}
-}
-
-func TestHashTileOfWrongLengthIsRefused(t *testing.T) {
-	for _, test := range []struct{ bytes, width int }{{31, 1}, {33, 1}, {0, 1}, {0, 0}, {257 * 32, 257}, {32, -1}} {
-		if _, err := ParseHashTile(make([]byte, test.bytes), test.width); err == nil {
-			t.Errorf("%d bytes are read as %d hashes", test.bytes, test.width)
 		}
 	}
 }

@@ -96,7 +96,7 @@ func (node *testNode) unlistedBatches(raw bool) (messages [][]byte) {
 // and the payment counters, neither of which should slow checks down. Times are for one check.
 func BenchmarkBatch(b *testing.B) {
 	newCounters := func() *check.VelocityCounters {
-		counters := check.NewVelocityCounters(32_768)
+		counters := check.NewVelocityCounters(32_768, 0, 0)
 		counters.TrackChanges() // as in a node that saves its counters to disk
 		return counters
 	}

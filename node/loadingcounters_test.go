@@ -12,7 +12,7 @@ import (
 )
 
 func TestOutcomesWaitForTheSavedCounters(t *testing.T) {
-	counters := check.NewVelocityCounters(4)
+	counters := check.NewVelocityCounters(4, 0, 0)
 	checker, err := check.New(check.Config{Dynamics: counters})
 	if err != nil {
 		t.Fatal(err)

@@ -20,7 +20,7 @@ import (
 func memoryTest(t *testing.T, rules []byte) (*paymentMemory, *bytes.Buffer, func() *risk.Verdict) {
 	t.Helper()
 	node, now := newTestNode(t), time.UnixMilli(1_767_225_600_000)
-	checker, err := check.New(check.Config{Dynamics: check.NewVelocityCounters(4), MaxAge: time.Hour, Now: func() time.Time { return now }})
+	checker, err := check.New(check.Config{Dynamics: check.NewVelocityCounters(4, 0, 0), MaxAge: time.Hour, Now: func() time.Time { return now }})
 	if err != nil {
 		t.Fatal(err)
 	}

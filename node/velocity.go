@@ -62,7 +62,7 @@ func (n *Node) openVelocity() *check.VelocityCounters {
 		return nil
 	}
 	bytes := counterBytes(c, n.env.Memory())
-	counters := check.NewVelocityCountersWithMemory(c.Subjects, c.Payments, bytes)
+	counters := check.NewVelocityCounters(c.Subjects, c.Payments, bytes)
 	habits := cmp.Or(c.Habits, defaultHabits(c, counters, n.env.Memory()))
 	counters.SetMaxHabits(habits)
 	counters.SetClockBounds(n.trustedTime.Bounds)

@@ -101,9 +101,6 @@ type Message struct {
 	Encoded []byte
 }
 
-// Sort puts messages in the order in which they are applied.
-func Sort(messages []Message) { slices.SortStableFunc(messages, Compare) }
-
 // Compare compares messages by the order in which they are applied. The request or warning comes
 // first, even if the clock of its sender was ahead. The others follow in timestamp order.
 func Compare(a, b Message) int {

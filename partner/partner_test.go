@@ -72,7 +72,7 @@ func encodeSorted(t testing.TB, messages ...*message) []Message {
 		}
 		out[i] = Message{m, data}
 	}
-	Sort(out)
+	slices.SortStableFunc(out, Compare)
 	return out
 }
 

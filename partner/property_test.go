@@ -49,7 +49,7 @@ func messagesSeenBy(t *rapid.T, institution string, sorted []Message) []Message 
 		received = append(received, rapid.SliceOfN(rapid.SampledFrom(received), 0, 3).Draw(t, institution+" duplicates")...)
 	}
 	received = rapid.Permutation(received).Draw(t, institution+" arrival order")
-	Sort(received)
+	slices.SortStableFunc(received, Compare)
 	return received
 }
 
@@ -120,7 +120,7 @@ func FuzzRead(f *testing.F) {
 		}
 		fuzzed := Message{m, data}
 		for _, sorted := range [][]Message{{fuzzed}, append(encodeSorted(t, askMessage(), heldMessage(1, 500, 73)), fuzzed), append(encodeSorted(t, stampAtHour(0, &message{From: wallet, To: acquirer, What: Warn, Orders: []string{"A-1"}, Code: 12})), fuzzed)} {
-			Sort(sorted)
+			slices.SortStableFunc(sorted, Compare)
 			if h := HoldOf(sorted, askedAt); h != nil {
 				if h.Held > h.Amount {
 					t.Errorf("got %d held, want at most %d", h.Held, h.Amount)

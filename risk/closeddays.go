@@ -86,17 +86,6 @@ func ReadClosedDay(key, value []byte) (*ClosedDay, error) {
 	return d, readRecord(value, d.read)
 }
 
-// LoadClosedDay reads an institution's newest commitment for a day. It returns nil if the day was
-// never closed.
-func LoadClosedDay(st State, reporter ID, day uint32) (*ClosedDay, error) {
-	d := &ClosedDay{Reporter: reporter, DayCommitment: DayCommitment{Day: day}}
-	raw, err := (&stateMachine{State: st}).load(d.key(), d.read)
-	if err != nil || raw == nil {
-		return nil, err
-	}
-	return d, nil
-}
-
 // CommitDay returns the hash for a [DayCommitment]. The text must include a random salt, or the
 // totals could be guessed.
 func CommitDay(text []byte) Hash { return hashWithDomain(domainClosedDay, text) }

@@ -37,12 +37,12 @@ func TestCloseDays(t *testing.T) {
 			t.Errorf("%s: got %s, want %s", c.name, got, c.want)
 		}
 	}
-	closed, err := LoadClosedDay(network.state, acquirer.id, dayNumber(-7))
+	closed, err := loadClosedDay(network.state, acquirer.id, dayNumber(-7))
 	if err != nil || closed == nil || closed.Version != 2 || closed.Hash != (Hash{3}) {
 		t.Errorf("the record of the day is %+v (%v)", closed, err)
 	}
 	for id, day := range map[ID]uint32{acquirer.id: dayNumber(-5), wallet.id: dayNumber(-7)} {
-		if closed, err := LoadClosedDay(network.state, id, day); err != nil || closed != nil {
+		if closed, err := loadClosedDay(network.state, id, day); err != nil || closed != nil {
 			t.Errorf("a day that was never closed has the record %+v (%v)", closed, err)
 		}
 	}
@@ -79,4 +79,15 @@ func TestEarlierTotalsNeedHubAndProtocol8(t *testing.T) {
 	if DayNumber(EarlierTotalsDate) != EarlierTotalsDay {
 		t.Errorf("%s is not the day %d", EarlierTotalsDate, EarlierTotalsDay)
 	}
+}
+
+// loadClosedDay reads an institution's newest commitment for a day. It returns nil if the day was
+// never closed.
+func loadClosedDay(st State, reporter ID, day uint32) (*ClosedDay, error) {
+	d := &ClosedDay{Reporter: reporter, DayCommitment: DayCommitment{Day: day}}
+	raw, err := (&stateMachine{State: st}).load(d.key(), d.read)
+	if err != nil || raw == nil {
+		return nil, err
+	}
+	return d, nil
 }

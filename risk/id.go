@@ -58,7 +58,6 @@ const (
 	domainCommand     = "risknet/v1 command\x00"
 	domainItem        = "risknet/v1 item\x00"
 	domainInstitution = "risknet/v1 institution\x00"
-	domainSealingKey  = "risknet/v1 sealing key\x00"
 	domainCleared     = "risknet/v1 cleared\x00"
 	domainReceipt     = "risknet/v1 receipt\x00"
 	domainClosedDay   = "risknet/v1 closed day\x00"

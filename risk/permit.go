@@ -40,12 +40,6 @@ var permitStateNames = [permitStateCount]string{PermitNone: "none", PermitGrante
 
 func (s PermitState) String() string { return nameOf(permitStateNames[:], uint8(s), "state") }
 
-// ParsePermitState reads a state's name.
-func ParsePermitState(name string) (PermitState, error) {
-	n, err := parseName(permitStateNames[:], name, "state")
-	return PermitState(n), err
-}
-
 // PermitAct is an action on a permission.
 type PermitAct uint8
 

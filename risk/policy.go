@@ -402,11 +402,6 @@ func readLifetimes(r *reader) []MaxLifetime {
 	return lifetimes
 }
 
-// ValidateMaxLifetimes returns an error if a table of lifetimes is not valid under the newest protocol.
-func ValidateMaxLifetimes(lifetimes []MaxLifetime) error {
-	return validateLifetimes(lifetimes, ProtocolVersion)
-}
-
 func validateLifetimes(lifetimes []MaxLifetime, protocol uint32) error {
 	for i, l := range lifetimes {
 		switch {

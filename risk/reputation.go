@@ -103,13 +103,6 @@ func (s *stateMachine) readReputation(r *Reputation) (raw []byte, err error) {
 	return raw, s.dateOlderErrors(r)
 }
 
-// ReadReputation decodes the record of a [Reputation]. Errors from before protocol 9 may lack their
-// expiry, which [LoadReputation] adds.
-func ReadReputation(key, value []byte) (*Reputation, error) {
-	r := &Reputation{Reporter: ID(key[1:])}
-	return r, readRecord(value, r.read)
-}
-
 // loadedReputation is a reputation that the command is changing. raw is its stored record.
 type loadedReputation struct {
 	Reputation

@@ -22,12 +22,6 @@ const HPKE1 SealingAlgorithm = 1
 // sealingKeyBytes is the length of a public key of [HPKE1].
 const sealingKeyBytes = 32
 
-// ID returns the first 16 bytes of a hash over the algorithm and the public key.
-func (k *SealingKey) ID() ID {
-	sum := hashWithDomain(domainSealingKey, []byte{uint8(k.Algorithm)}, k.Public)
-	return ID(sum[:16])
-}
-
 // SetSealingKey replaces the sealing key of the institution that sends the command. The command's
 // byte layout is:
 //
@@ -68,16 +62,6 @@ func (k *SealingKey) read(r *reader) {
 func ReadSealingKey(key, value []byte) (*SealingKey, error) {
 	k := &SealingKey{Reporter: ID(key[1:])}
 	return k, readRecord(value, k.read)
-}
-
-// LoadSealingKey reads the sealing key of an institution. It returns nil if there is none.
-func LoadSealingKey(st State, reporter ID) (*SealingKey, error) {
-	k := &SealingKey{Reporter: reporter}
-	raw, err := (&stateMachine{State: st}).load(k.key(), k.read)
-	if err != nil || raw == nil {
-		return nil, err
-	}
-	return k, nil
 }
 
 func (p *SetSealingKey) apply(s *stateMachine) error {

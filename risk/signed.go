@@ -151,14 +151,3 @@ func DecodeEntry(data []byte) (*Entry, error) {
 	}
 	return e, nil
 }
-
-// EntryStamp returns an entry's timestamp without decoding the rest of the entry.
-func EntryStamp(data []byte) (int64, error) {
-	r := readerOf("entry", data)
-	r.version()
-	at := r.i64()
-	if r.err != nil {
-		return 0, r.err
-	}
-	return at, nil
-}

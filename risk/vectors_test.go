@@ -185,7 +185,7 @@ func TestEveryNameIsReadBack(t *testing.T) {
 		"list":             func(s string) (uint8, error) { v, err := ParseList(s); return uint8(v), err },
 		"institution_role": func(s string) (uint8, error) { v, err := ParseInstitutionRole(s); return uint8(v), err },
 		"suffrage":         func(s string) (uint8, error) { v, err := ParseSuffrage(s); return uint8(v), err },
-		"permit_state":     func(s string) (uint8, error) { v, err := ParsePermitState(s); return uint8(v), err },
+		"permit_state":     func(s string) (uint8, error) { return parseName(permitStateNames[:], s, "state") },
 		"permit_act":       func(s string) (uint8, error) { v, err := ParsePermitAct(s); return uint8(v), err },
 		"permit_reason":    func(s string) (uint8, error) { v, err := ParsePermitReason(s); return uint8(v), err },
 	}

@@ -238,7 +238,7 @@ func (e *evaluation) show(selected selection) {
 
 // UnknownWordsEffect returns the rule that an unknown word may have kept from matching, with the on_error advice.
 // That advice is capped if the rule could only have matched because of a listing. The result is the zero value if
-// there is no such rule; see [Program.RuleAffectedByUnknownWords].
+// there is no such rule.
 func (p *Program) UnknownWordsEffect(f *Facts, d *Decision) (effect Effect) {
 	if len(d.Unknown) == 0 || p.set == nil {
 		return Effect{}

@@ -136,17 +136,6 @@ func (p *Program) Rules() []*Rule { return p.set.Rules }
 // OnError returns the advice to use if a rule fails to evaluate in the given phase.
 func (p *Program) OnError(phase risk.Phase) risk.Advice { return p.set.OnError[phaseOf(phase)] }
 
-// Closures returns the number of rules that run as Go closures rather than in cel-go.
-func (p *Program) Closures() int {
-	n := 0
-	for _, r := range p.rules {
-		if r.celProgram == nil {
-			n++
-		}
-	}
-	return n
-}
-
 // compiler compiles the rules of one rule set.
 type compiler struct {
 	reader *yamlReader

@@ -19,7 +19,7 @@ type Decision struct {
 	Effects []Effect           // the advice of the rules in Fired and Failed
 
 	// Unknown holds values of fields such as the channel that are neither documented nor used in a
-	// rule. See [Program.RuleAffectedByUnknownWords].
+	// rule. See [Program.UnknownWordsEffect].
 	Unknown []UnknownWord
 
 	cachedWords   risk.ValidPaymentCache // the last words that were standard for cachedProgram

@@ -101,10 +101,7 @@ func (ps Problems) asError() error {
 	return ps
 }
 
-// Suggest returns `; did you mean "x"?` for a misspelled name, or "" if no known name is similar.
-func Suggest(name string, known []string) string { return SuggestText(name, known).String() }
-
-// SuggestText is like [Suggest], but the text has both languages.
+// SuggestText returns `; did you mean "x"?` for a misspelled name, or an empty text if no known name is similar.
 func SuggestText(name string, known []string) i18n.Text {
 	if nearest := Nearest(name, known); nearest != "" {
 		return i18n.Textf("; did you mean %q?", nearest)

@@ -138,22 +138,18 @@ func (r *compiledRule) firesWithVariants(t *factCatalog, f *Facts, v variants) (
 	return fires, err
 }
 
-// maxSpellingTries limits the word combinations that RuleAffectedByUnknownWords tries per rule. Beyond
-// that limit, the rule is assumed to fire.
+// maxSpellingTries limits the word combinations that findRuleAffectedByUnknownWords tries per rule.
+// Beyond that limit, the rule is assumed to fire.
 const maxSpellingTries = 4096
-
-// RuleAffectedByUnknownWords returns a rule that did not fire, but would fire or fail if the words in
-// d.Unknown were replaced by other words. Such a rule may have been meant for this payment, and
-// missed it only because of a different spelling. RuleAffectedByUnknownWords returns nil if there is no
-// such rule. f and d must come from the same call of [Program.Decide].
-func (p *Program) RuleAffectedByUnknownWords(f *Facts, d *Decision) *Rule {
-	return p.findRuleAffectedByUnknownWords(f, d, d.hasMatched)
-}
 
 func (d *Decision) hasMatched(r *compiledRule, _ *paymentSpellings) bool {
 	return slices.Contains(d.Fired, r.Rule) || slices.Contains(d.Failed, r.Rule)
 }
 
+// findRuleAffectedByUnknownWords returns a rule that did not fire, but would fire or fail if the words
+// in d.Unknown were replaced by other words. Such a rule may have been meant for this payment, and
+// missed it only because of a different spelling. The result is nil if there is no such rule. f and d
+// must come from the same call of [Program.Decide].
 func (p *Program) findRuleAffectedByUnknownWords(f *Facts, d *Decision, skip func(*compiledRule, *paymentSpellings) bool) *Rule {
 	var unknown wordSet
 	for i := range wordFields {

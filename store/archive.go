@@ -175,16 +175,6 @@ func (s *Store) unpack(dir string, in io.Reader) (info ArchiveInfo, err error) {
 	return info, err
 }
 
-// VerifyArchive runs ReadArchive in a temporary directory, which it then removes.
-func VerifyArchive(r io.Reader, o Options) (info ArchiveInfo, err error) {
-	dir, err := os.MkdirTemp("", "risknet-archive-*")
-	if err != nil {
-		return info, err
-	}
-	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-	return ReadArchive(dir, r, o)
-}
-
 // archiveReader reads the parts of an archive.
 type archiveReader struct {
 	in    *bufio.Reader

@@ -35,7 +35,7 @@ func TestArchiveRestoresTheState(t *testing.T) {
 	if info != want {
 		t.Errorf("wrote %+v, want %+v", info, want)
 	}
-	if got, err := VerifyArchive(bytes.NewReader(archive), Options{Network: log.network, Logger: discardLogger}); err != nil || got != want {
+	if got, err := ReadArchive(t.TempDir(), bytes.NewReader(archive), Options{Network: log.network, Logger: discardLogger}); err != nil || got != want {
 		t.Errorf("verified %+v, %v; want %+v", got, err, want)
 	}
 	dir := filepath.Join(t.TempDir(), "state")

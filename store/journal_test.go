@@ -135,13 +135,13 @@ func TestSearchReturnsAllNotesOfAFrequentToken(t *testing.T) {
 	if err := j.SearchToken(ctx, phoneKeyOfSubject(1, 0), findOneAlert); err != nil {
 		t.Fatal(err)
 	}
-	if err := j.SearchAll(ctx, findOneAlert); err != nil {
+	if err := j.searchAll(ctx, findOneAlert); err != nil {
 		t.Fatal(err)
 	}
 	if list, lost, err := j.Alerts(0, 2*many); err != nil || lost != 0 || len(list) != many || list[many-1].Transaction != fmt.Sprint(many-1) {
 		t.Errorf("%d alerts, %d lost, %v; want %d", len(list), lost, err, many)
 	}
-	if err := j.SearchAll(cancelledContext(), findOneAlert); !errors.Is(err, context.Canceled) {
+	if err := j.searchAll(cancelledContext(), findOneAlert); !errors.Is(err, context.Canceled) {
 		t.Errorf("cancelled search: got %v, want context.Canceled", err)
 	}
 }
@@ -175,7 +175,7 @@ func TestLostAlertsAreCounted(t *testing.T) {
 	for i := range 12 {
 		j.mustWrite(t, startTime, newPaymentNote(i, 1, startTime))
 	}
-	if err := j.SearchAll(ctx, findOneAlert); err != nil {
+	if err := j.searchAll(ctx, findOneAlert); err != nil {
 		t.Fatal(err)
 	}
 	for after, want := range map[uint64]struct {
@@ -201,7 +201,7 @@ func TestJournalContinuesAfterARestart(t *testing.T) {
 	dir := t.TempDir()
 	j := openTestJournal(t, dir, JournalOptions{First: 50})
 	j.mustWrite(t, startTime, newPaymentNote(1, 2, startTime))
-	if err := errors.Join(j.SearchAll(ctx, findOneAlert), j.SetCursor(41), j.Close()); err != nil {
+	if err := errors.Join(j.searchAll(ctx, findOneAlert), j.SetCursor(41), j.Close()); err != nil {
 		t.Fatal(err)
 	}
 	j = openTestJournal(t, dir, JournalOptions{First: 7000})
@@ -210,7 +210,7 @@ func TestJournalContinuesAfterARestart(t *testing.T) {
 	if j.Cursor() != 7 {
 		t.Errorf("got cursor %d, want it rewound to 7, the ledger size of the new note", j.Cursor())
 	}
-	if err := j.SearchAll(ctx, findOneAlert); err != nil {
+	if err := j.searchAll(ctx, findOneAlert); err != nil {
 		t.Fatal(err)
 	}
 	list, _, err := j.Alerts(0, 10)
@@ -237,7 +237,7 @@ func TestDamagedJournalStartsEmptyWithHigherNumbers(t *testing.T) {
 	j = openTestJournal(t, dir, JournalOptions{First: 60})
 	defer j.Close()
 	j.mustWrite(t, startTime, newPaymentNote(1, 2, startTime))
-	if err := j.SearchAll(ctx, findOneAlert); err != nil {
+	if err := j.searchAll(ctx, findOneAlert); err != nil {
 		t.Fatal(err)
 	}
 	if list, lost, err := j.Alerts(50, 10); err != nil || lost != 0 || len(list) != 1 || list[0].Cursor != 60 {
@@ -255,13 +255,13 @@ func TestAlertIsReturnedAgainAfterAFailedSync(t *testing.T) {
 	if err := os.Mkdir(bad, 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if err := j.SearchAll(ctx, findOneAlert); err == nil {
+	if err := j.searchAll(ctx, findOneAlert); err == nil {
 		t.Fatal("the sync did not fail")
 	}
 	if err := os.Remove(bad); err != nil {
 		t.Fatal(err)
 	}
-	if err := j.SearchAll(ctx, findOneAlert); err != nil {
+	if err := j.searchAll(ctx, findOneAlert); err != nil {
 		t.Fatal(err)
 	}
 	if list, lost, err := j.Alerts(99, 10); err != nil || lost != 0 || len(list) != 1 {
@@ -290,7 +290,7 @@ func TestUnreadableAlertDoesNotHideOthers(t *testing.T) {
 	j := openTestJournal(t, t.TempDir(), JournalOptions{First: 100})
 	defer j.Close()
 	j.mustWrite(t, startTime, newPaymentNote(1, 2, startTime), newPaymentNote(2, 2, startTime))
-	if err := j.SearchAll(ctx, findOneAlert); err != nil {
+	if err := j.searchAll(ctx, findOneAlert); err != nil {
 		t.Fatal(err)
 	}
 	if err := j.update(func(x *journalTxn) error { return x.set(numberedKey(prefixAlert, 100), []byte("{")) }); err != nil {
@@ -338,4 +338,9 @@ func BenchmarkJournal(b *testing.B) {
 func realisticToken(n int) risk.Token {
 	hash := sha(numberedKey(0, uint64(n)))
 	return risk.Token(hash[:16])
+}
+
+// searchAll examines every note.
+func (j *Journal) searchAll(ctx context.Context, examine Examine) error {
+	return j.searchInBatches(ctx, []byte{prefixNote}, numberedKey(prefixNote, 0), examine)
 }

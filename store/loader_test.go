@@ -99,7 +99,7 @@ func TestArchiveWithAFlippedBitIsRefused(t *testing.T) {
 	}
 	archive.Bytes()[at+5+len(key)-2] ^= 0x80
 	requireImageError(t, func() error {
-		_, err := VerifyArchive(bytes.NewReader(archive.Bytes()), Options{Logger: discardLogger})
+		_, err := ReadArchive(t.TempDir(), bytes.NewReader(archive.Bytes()), Options{Logger: discardLogger})
 		return err
 	})
 }

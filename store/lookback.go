@@ -106,11 +106,6 @@ func (j *Journal) NoteIDs() (first, next uint64) {
 	return c.FirstNote, c.NextNote
 }
 
-// SearchAll examines every note.
-func (j *Journal) SearchAll(ctx context.Context, examine Examine) error {
-	return j.searchInBatches(ctx, []byte{prefixNote}, numberedKey(prefixNote, 0), examine)
-}
-
 // searchInBatches examines notes in several transactions. It scans the keys with the given prefix,
 // starting at from. Each key ends with the id of a note.
 func (j *Journal) searchInBatches(ctx context.Context, prefix, from []byte, examine Examine) error {

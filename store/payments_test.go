@@ -66,7 +66,7 @@ func TestRepeatedChecksShareOneNote(t *testing.T) {
 			if s := j.Stats(); s.Notes != uint64(tc.wantNotes+1) {
 				t.Errorf("got %d notes, want %d plus one for the unrelated payment", s.Notes, tc.wantNotes)
 			}
-			if err := j.SearchAll(ctx, findOneAlert); err != nil {
+			if err := j.searchAll(ctx, findOneAlert); err != nil {
 				t.Fatal(err)
 			}
 			if list, _, err := j.Alerts(0, 10); err != nil || len(list) != tc.wantNotes+1 {

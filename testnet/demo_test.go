@@ -87,7 +87,7 @@ func wantOneLanguage(t *testing.T, output string, chinese bool) {
 
 func TestDemoExplainsItsFigures(t *testing.T) {
 	result := &replaying.Result{Frauds: map[uint8]int{1: 1900}, Policies: map[string]*replaying.Tally{}}
-	for i, name := range replaying.Policies() {
+	for i, name := range []string{replaying.Alone, replaying.SharedOne, replaying.SharedTwo, replaying.Default, replaying.DefaultUnshared} {
 		result.Policies[name] = &replaying.Tally{Frauds: map[uint8]int{1: 1300 - 100*i}, Stopped: 1800 - 400*i}
 	}
 	for chinese, want := range map[bool]string{false: figuresInEnglish, true: figuresInChinese} {

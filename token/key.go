@@ -39,10 +39,6 @@ func (k Key) Secret() [32]byte {
 	return k.secret()
 }
 
-// Commitment returns the hash that the ledger has of the key: the SHA-256 of "risknet/v1 epoch
-// key\x00" and the secret.
-func (k Key) Commitment() risk.Hash { return risk.CommitEpochKey(k.Secret()) }
-
 func (k Key) String() string { return fmt.Sprintf("token key of epoch %d (withheld)", k.Epoch) }
 
 // Format prints the key without its secret, for each verb.

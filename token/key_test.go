@@ -62,7 +62,7 @@ func TestFrozenVectors(t *testing.T) {
 	key := token.NewKey(1, secretFilledWith(1))
 	h := token.NewHasher(key)
 	var out strings.Builder
-	fmt.Fprintf(&out, "# normaliser %d; secret = 32 bytes 0x01\n# commitment %s\n", token.Version, key.Commitment())
+	fmt.Fprintf(&out, "# normaliser %d; secret = 32 bytes 0x01\n# commitment %s\n", token.Version, risk.CommitEpochKey(key.Secret()))
 	for _, v := range vectors {
 		s, err := token.NormaliseLegacy(v.kind, v.raw)
 		if err != nil {
@@ -114,7 +114,7 @@ func TestTokenIsTheKeyedHash(t *testing.T) {
 func TestKeyCommitmentIsHashOfSecret(t *testing.T) {
 	secret := secretFilledWith(9)
 	want := risk.Hash(sha256.Sum256(append([]byte("risknet/v1 epoch key\x00"), secret[:]...)))
-	if got := token.NewKey(3, secret).Commitment(); got != want {
+	if got := risk.CommitEpochKey(token.NewKey(3, secret).Secret()); got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }

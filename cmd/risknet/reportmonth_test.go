@@ -58,7 +58,7 @@ func (n fakeHubNode) KeepDays(_ context.Context, days []*apiv1.ClosedDay) error 
 func TestHubMonthReportSumsAllMembers(t *testing.T) {
 	world := simulation.DefaultWorld()
 	world.Customers, world.Terminals, world.Days, world.Start, world.Radius = 18_000, 400, 31, time.Date(2026, 12, 1, 0, 0, 0, 0, time.Local), 30
-	payments := world.Generate()
+	payments := simulation.Generator{World: world}.Generate()
 	if len(payments) < 1_000_000 {
 		t.Fatalf("got %d payments, want at least a million", len(payments))
 	}

@@ -13,11 +13,19 @@ import (
 func TestUnneededExceptionIsReportedAfterUndo(t *testing.T) {
 	inbox := newTestInbox(t, acquirerID)
 	ids := inbox.reportMany(inbox.Members[0], 0, 4)
-	var exceptions []check.Override
+	var exceptions []check.ExceptionChange
+	expires := inbox.At.Add(24 * time.Hour).UnixMilli()
 	for i, advice := range []risk.Advice{risk.Allow, risk.Allow, risk.Allow, risk.Deny, risk.Allow} {
-		exceptions = append(exceptions, check.Override{Kind: risk.KindPhone, Token: phoneToken(i), Advice: advice, Expires: inbox.At.Add(24 * time.Hour).UnixMilli(), Comment: "a customer of ours"})
+		exceptions = append(exceptions, check.ExceptionChange{
+			Tokens:    []risk.Token{phoneToken(i)},
+			Exception: check.Exception{Kind: risk.KindPhone, Advice: advice, Expires: expires, Keep: expires, Comment: "a customer of ours"},
+		})
 	}
-	requireNoError(t, inbox.checker.SetOverrides(exceptions))
+	setExceptions := func(changes []check.ExceptionChange) {
+		set, _ := inbox.checker.EmptyExceptions().With(0, changes)
+		inbox.checker.SetExceptions(set)
+	}
+	setExceptions(exceptions)
 	wantEntry := func(step, want string, wantCount uint32) {
 		t.Helper()
 		inbox.At = inbox.At.Add(updateInterval)
@@ -34,6 +42,6 @@ func TestUnneededExceptionIsReportedAfterUndo(t *testing.T) {
 	wantEntry("after the entry was closed", "exceptions_unneeded done", 1)
 	inbox.Change(inbox.Members[0], risk.ItemLift, risk.LiftWrongReport, ids[1])
 	wantEntry("after another listing was lifted as a false report", "exceptions_unneeded new", 2)
-	requireNoError(t, inbox.checker.SetOverrides(exceptions[2:]))
+	setExceptions(exceptions[2:])
 	wantEntry("after both exceptions were removed", "exceptions_unneeded done", 0)
 }

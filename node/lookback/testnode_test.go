@@ -65,7 +65,7 @@ func (node *testNode) open() {
 		}
 	}
 	var err error
-	counters := check.NewVelocityCountersWithMemory(100, 0, node.counterBytes)
+	counters := check.NewVelocityCounters(100, 0, node.counterBytes)
 	// The option Nobody is a function that recognizes placeholder identifiers.
 	node.checker, err = check.New(check.Config{Now: node.now, Nobody: node.keys.NonIdentifyingNote, Products: node.keys.Products, Dynamics: counters})
 	must(err)

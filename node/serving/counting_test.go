@@ -13,7 +13,7 @@ import (
 
 func TestWhichValuesAreCountedTogether(t *testing.T) {
 	f := newFixture(t, func(c *Config, checks *check.Config) {
-		checks.Dynamics = check.NewVelocityCounters(1000)
+		checks.Dynamics = check.NewVelocityCounters(1000, 0, 0)
 		checks.IsPlaceholder = c.Keys.IsPlaceholder
 	})
 	f.activateRules(`

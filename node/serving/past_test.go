@@ -31,7 +31,7 @@ func TestPastPaymentWithAStoredAnswerCountsOnce(t *testing.T) {
 			t.Fatal(err)
 		}
 		c.Decisions = decisions.NewRecorder(decisions.NodeIDPrefix{1}, logs, 1_000_000)
-		checks.Dynamics = check.NewVelocityCounters(1000)
+		checks.Dynamics = check.NewVelocityCounters(1000, 0, 0)
 	})
 	defer logs.Close()
 	f.activateRules(rulesThatCount)

@@ -34,7 +34,7 @@ func TestPlaceholdersAndRoundedNumbersAreUnusableIDs(t *testing.T) {
 // still count four payments, and the rule then stops the fourth one.
 func TestPaymentsWithoutTransactionIDAreCountedSeparately(t *testing.T) {
 	// Dynamics holds the counters of recent payments.
-	f := newFixture(t, func(_ *Config, checks *check.Config) { checks.Dynamics = check.NewVelocityCounters(1000) })
+	f := newFixture(t, func(_ *Config, checks *check.Config) { checks.Dynamics = check.NewVelocityCounters(1000, 0, 0) })
 	f.activateRules(`
 name: counting
 on_error: {pre: step_up, in: step_up, post: observe}

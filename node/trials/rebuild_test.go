@@ -64,7 +64,7 @@ func newHistoryNode(t *testing.T, sibling *fakeSibling) *historyNode {
 			return []*risk.NodeRecord{sibling}, nil
 		},
 	}
-	checker, err := check.New(check.Config{Dynamics: check.NewVelocityCounters(1024), Now: e.Now})
+	checker, err := check.New(check.Config{Dynamics: check.NewVelocityCounters(1024, 0, 0), Now: e.Now})
 	if err != nil {
 		t.Fatal(err)
 	}

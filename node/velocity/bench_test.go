@@ -49,7 +49,7 @@ func BenchmarkStart(b *testing.B) {
 			openTime, loadTime := time.Duration(0), time.Duration(0)
 			for b.Loop() {
 				start := time.Now()
-				counters := check.NewVelocityCounters(subjects)
+				counters := check.NewVelocityCounters(subjects, 0, 0)
 				l, err := Open(node.dir, counters, node.log.opts)
 				if err != nil {
 					b.Fatal(err)

@@ -61,7 +61,7 @@ func newTestNode(t testing.TB, subjects int) *testNode {
 // while node.writeError is set.
 func (node *testNode) restart() {
 	node.t.Helper()
-	velocityCounters := check.NewVelocityCounters(node.subjects)
+	velocityCounters := check.NewVelocityCounters(node.subjects, 0, 0)
 	clock := func() time.Time { return node.now }
 	var err error
 	node.log, err = Open(node.dir, velocityCounters, Options{Logger: slog.New(slog.NewTextHandler(&node.logged, nil)), Origin: node.originID, Bytes: max(1<<20, int64(node.subjects)<<12), Now: clock, Hold: func() error { return node.writeError }})
@@ -138,7 +138,7 @@ func TestUnreadRecordsStayOnDisk(t *testing.T) {
 	node.log.Save()
 	canceledCtx, stop := context.WithCancel(t.Context())
 	stop()
-	interrupted, err := Open(node.dir, check.NewVelocityCounters(40), node.log.opts)
+	interrupted, err := Open(node.dir, check.NewVelocityCounters(40, 0, 0), node.log.opts)
 	if err != nil {
 		t.Fatal(err)
 	}

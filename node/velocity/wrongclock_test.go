@@ -13,7 +13,7 @@ import (
 func (node *testNode) restartAt(now time.Time, trusted *trustedtime.Clock) {
 	node.t.Helper()
 	node.now = now
-	counters, opts := check.NewVelocityCounters(node.subjects), node.log.opts
+	counters, opts := check.NewVelocityCounters(node.subjects, 0, 0), node.log.opts
 	counters.SetClockBounds(trusted.Bounds)
 	opts.TrustedTime = trusted
 	var err error

@@ -109,7 +109,7 @@ var guards = map[string]bug{
 	"a snapshot must match the state digest in its last leaf": {"store/image.go",
 		"if leaf.State != h.meta.lanes.Digest() {", "if leaf.State == (risk.Hash{}) {", "store", "TestImageWithADigestUnlike"},
 	"an entry that cannot be decoded is refused": {"node/raft.go",
-		"entry, err := risk.DecodeEntry(payload)", "at, err := risk.EntryStamp(payload)\n\tentry := &risk.Entry{At: at}", "node", "TestInvalidEntries"},
+		"entry, err := risk.DecodeEntry(payload)", "entry, err := risk.DecodeEntry(payload)\n\tif err != nil {\n\t\tentry, err = &risk.Entry{}, nil\n\t}", "node", "TestInvalidEntries"},
 	"a timestamp far in the future is refused": {"node/raft.go",
 		"ahead > maxStampAhead {", "ahead < 0 && ahead > maxStampAhead {", "node", "TestInvalidEntries"},
 	"a connection that sends nothing is closed": {"consensus/door.go",

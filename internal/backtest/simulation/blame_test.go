@@ -17,7 +17,7 @@ import (
 func TestNoFlagOverrideBeatsDefaultReport(t *testing.T) {
 	world := DefaultWorld()
 	world.Seed, world.Days, world.Customers, world.Terminals = 11, 65, 300, 600
-	plan := mustPlan(t, world.Generate(), defaultOptions())
+	plan := mustPlan(t, Generator{World: world}.Generate(), defaultOptions())
 	replayReports := func(applyFlags func(*risk.Item, *risk.ListingBody)) (*Tally, error) {
 		sim := newPass(plan)
 		sim.reporter.applyFlags = applyFlags

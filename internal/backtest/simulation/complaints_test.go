@@ -229,7 +229,7 @@ func TestComplaintsReduceHarmOfWrongReports(t *testing.T) {
 	for seed := range seedCount {
 		world := DefaultWorld()
 		world.Seed, world.Days, world.Customers, world.Terminals = uint64(seed+1), 75, 400, 800
-		payments := world.Generate()
+		payments := Generator{World: world}.Generate()
 		for i := range rows {
 			tally := rows[i].scenario.simulate(t, payments)
 			rows[i].caught += tally.Caught()

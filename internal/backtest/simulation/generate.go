@@ -42,10 +42,6 @@ type customer struct {
 	near                 []uint32
 }
 
-// Generate makes the payments of a world, in the order of their times. The same world
-// gives the same payments.
-func (w World) Generate() []Payment { return Generator{World: w}.Generate() }
-
 // drawPayments returns the customers' payments at terminals near them, in the order of time.
 func (w World) drawPayments(r *rand.Rand, customers []customer) []Payment {
 	var all []Payment

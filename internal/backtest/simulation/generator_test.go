@@ -130,7 +130,7 @@ func TestGeneratedFileAndHistoryAgree(t *testing.T) {
 			t.Fatal("the same generator returned other payments")
 		}
 		for source, h := range map[string]*history.History{
-			"file": readTable(t, generatedFile(t, payments), nil), "memory": HistoryOf(history.NewBuilder(), payments),
+			"file": readTable(t, generatedFile(t, payments), nil), "memory": historyOfPayments(history.NewBuilder(), payments),
 		} {
 			plan, err := newPlan(h, defaultOptions())
 			if err != nil {

@@ -12,7 +12,7 @@ import (
 // stoppedPayments replays made-up payments under the default policy.
 func stoppedPayments(t *testing.T, g Generator, o Options) *Tally {
 	t.Helper()
-	p, err := newPlan(HistoryOf(history.NewBuilder(), g.Generate()), o)
+	p, err := newPlan(historyOfPayments(history.NewBuilder(), g.Generate()), o)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -2,11 +2,6 @@ package simulation
 
 import (
 	"slices"
-	"strconv"
-
-	"github.com/risknet/risknet/internal/backtest/history"
-	"github.com/risknet/risknet/internal/payment/scorecard"
-	"github.com/risknet/risknet/risk"
 )
 
 // Payment is one labelled payment of a simulated world.
@@ -34,29 +29,4 @@ const (
 // hasLongTail reports whether large amounts may be good, so that [AmountRule] must not run.
 func hasLongTail(payments []Payment) bool {
 	return slices.ContainsFunc(payments, func(p Payment) bool { return p.hasLongTail })
-}
-
-// HistoryOf returns the history of simulated payments. It adds them to b, which may know identifiers already.
-// Payments with a long tail do not count as simulated, so they are replayed like real ones.
-func HistoryOf(b *history.Builder, payments []Payment) *history.History {
-	details := risk.Payment{Currency: history.DefaultCurrency, Phase: risk.PhaseIn, Purpose: risk.PurposeScreening}
-	for i, p := range payments {
-		label := scorecard.Good
-		if p.Fraud {
-			label = scorecard.Fraud
-		}
-		payeeKind := risk.KindTerminal
-		if p.isOnline {
-			payeeKind = risk.KindMerchant
-		}
-		details.TransactionID = strconv.Itoa(i) // keeps the order of the payments of one moment
-		b.Add(history.Payment{
-			At: p.At, Amount: p.Amount, Label: label, Scenario: p.Scenario, IsAtPlace: !p.isOnline,
-			Payer: b.Identify(risk.KindAccount, strconv.FormatUint(uint64(p.Customer), 10)),
-			Payee: b.Identify(payeeKind, strconv.FormatUint(uint64(p.Terminal), 10)),
-		}, details)
-	}
-	h := b.Build()
-	h.IsSimulated = !hasLongTail(payments)
-	return h
 }

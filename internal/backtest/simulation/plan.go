@@ -147,5 +147,5 @@ func (p *plan) newCounters(institution uint32) *check.VelocityCounters {
 	}
 	habits := 2 * min(p.subjects[institution], 2*len(p.history.Identifiers)) // a subject may pay in several currencies
 	const daysOfRepetitions = 4
-	return check.NewVelocityCountersWithMemory(1024+habits, int(1024+month*daysOfRepetitions/countedDays), bytes)
+	return check.NewVelocityCounters(1024+habits, int(1024+month*daysOfRepetitions/countedDays), bytes)
 }

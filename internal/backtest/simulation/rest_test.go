@@ -19,7 +19,7 @@ import (
 func TestRestingListingsStopFewerGoodPayments(t *testing.T) {
 	world := DefaultWorld()
 	world.Seed, world.Days, world.Customers, world.Terminals = 11, 65, 300, 600
-	payments, customers := world.Generate(), world.Customers
+	payments, customers := Generator{World: world}.Generate(), world.Customers
 	simulate := func(payments []Payment, restThreshold uint16, liars int) (*Tally, error) {
 		o := defaultOptions()
 		o.RestThreshold = restThreshold
@@ -42,7 +42,7 @@ func TestRestingListingsStopFewerGoodPayments(t *testing.T) {
 	})
 	// Those terminals are compromised for as long as their case lasts, which leaves nothing to save. These are cleaned sooner.
 	world.TerminalDays = 14
-	cleanedSooner := world.Generate()
+	cleanedSooner := Generator{World: world}.Generate()
 	var soonWithoutRest, soonWithRest *Tally
 	group.Go(func() (err error) { soonWithoutRest, err = simulate(cleanedSooner, 0, 0); return err })
 	group.Go(func() (err error) { soonWithRest, err = simulate(cleanedSooner, 3, 0); return err })

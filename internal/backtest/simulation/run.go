@@ -20,9 +20,6 @@ const (
 	DefaultUnshared = "default_unshared" // like Default, but institutions do not share reports
 )
 
-// Policies returns the names of the policies in display order.
-func Policies() []string { return []string{Alone, SharedOne, SharedTwo, Default, DefaultUnshared} }
-
 // maxNetworksAtOnce bounds the memory.
 const maxNetworksAtOnce = 4
 

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/internal/backtest/history"
+	"github.com/risknet/risknet/internal/payment/scorecard"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -21,7 +22,7 @@ func numberedHistory(payments []Payment) *history.History {
 	for terminal := range DefaultWorld().Terminals {
 		b.Identify(risk.KindTerminal, strconv.Itoa(terminal))
 	}
-	return HistoryOf(b, payments)
+	return historyOfPayments(b, payments)
 }
 
 func mustPlan(t *testing.T, payments []Payment, o Options) *plan {
@@ -52,4 +53,29 @@ func TestReplayStopsSoonAfterCancellation(t *testing.T) {
 	if err := sim.run(ctx, []uint32{1}, &progress{}); !errors.Is(err, context.Canceled) || checked > 1000 {
 		t.Errorf("the replay checked %d payments and returned %v, want context.Canceled within 1000 payments", checked, err)
 	}
+}
+
+// historyOfPayments returns the history of simulated payments. It adds them to b, which may know identifiers already.
+// Payments with a long tail do not count as simulated, so they are replayed like real ones.
+func historyOfPayments(b *history.Builder, payments []Payment) *history.History {
+	details := risk.Payment{Currency: history.DefaultCurrency, Phase: risk.PhaseIn, Purpose: risk.PurposeScreening}
+	for i, p := range payments {
+		label := scorecard.Good
+		if p.Fraud {
+			label = scorecard.Fraud
+		}
+		payeeKind := risk.KindTerminal
+		if p.isOnline {
+			payeeKind = risk.KindMerchant
+		}
+		details.TransactionID = strconv.Itoa(i) // keeps the order of the payments of one moment
+		b.Add(history.Payment{
+			At: p.At, Amount: p.Amount, Label: label, Scenario: p.Scenario, IsAtPlace: !p.isOnline,
+			Payer: b.Identify(risk.KindAccount, strconv.FormatUint(uint64(p.Customer), 10)),
+			Payee: b.Identify(payeeKind, strconv.FormatUint(uint64(p.Terminal), 10)),
+		}, details)
+	}
+	h := b.Build()
+	h.IsSimulated = !hasLongTail(payments)
+	return h
 }

@@ -105,7 +105,7 @@ func (n *network) dial(record *risk.NodeRecord) (grpc.ClientConnInterface, error
 
 // start starts a node without counters.
 func (n *network) start(i int, isEarlierRelease bool) *testNode {
-	checker, err := check.New(check.Config{Dynamics: check.NewVelocityCounters(4096), MaxAge: 1000 * time.Hour})
+	checker, err := check.New(check.Config{Dynamics: check.NewVelocityCounters(4096, 0, 0), MaxAge: 1000 * time.Hour})
 	if err != nil {
 		n.Fatal(err)
 	}
