@@ -3,6 +3,7 @@ package escrows
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"google.golang.org/protobuf/proto"
 
@@ -142,15 +143,27 @@ func (s *Service) expiredRecords() (ids []string) {
 	if len(isExpired) == 0 {
 		return nil
 	}
-	// Delete the events of the escrows before those of their orders, so that no order becomes due
-	// again if a crash interrupts the deletion.
-	var orderEventIDs []string
 	for id, e := range s.book.eventsByRecordID {
-		if isExpired[e.Escrow] && e.Order == "" {
+		if isExpired[e.Escrow] {
 			ids = append(ids, id)
-		} else if isExpired[e.Escrow] {
-			orderEventIDs = append(orderEventIDs, id)
 		}
 	}
-	return append(ids, orderEventIDs...)
+	slices.SortFunc(ids, func(a, b string) int {
+		return deletionRank(s.book.eventsByRecordID[a]) - deletionRank(s.book.eventsByRecordID[b])
+	})
+	return ids
+}
+
+// deletionRank orders the deletion of an escrow's events, so that a crash may interrupt it anywhere.
+func deletionRank(e *escrow.Event) int {
+	switch e.What {
+	case escrow.Start:
+		// Without its start, an escrow does not exist. Without only its end, it would run again, and
+		// without only a payout, an order would be due again.
+		return 0
+	case escrow.Add:
+		// The other events of an order are found through this one.
+		return 2
+	}
+	return 1
 }
