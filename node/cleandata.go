@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"log/slog"
 	"os"
 	"path/filepath"
 
@@ -48,6 +49,27 @@ func Clean(ctx context.Context, cfg config.Config) (info store.ArchiveInfo, err 
 		return info, err
 	}
 	return info, os.Remove(backupPath)
+}
+
+// abandonClean removes the backup of an interrupted Clean. It is called once the node has opened its
+// state. From then on the backup is outdated, and a later Clean must not resume from it: that would
+// write data back to the disk that was erased in the meantime.
+func abandonClean(cfg *config.Config, log *slog.Logger) error {
+	backupPath := filepath.Join(cfg.Data, cleanBackupFile)
+	for _, path := range []string{backupPath, backupPath + ".part"} {
+		err := os.Remove(path)
+		if errors.Is(err, fs.ErrNotExist) {
+			continue
+		}
+		if err == nil {
+			err = durable.SyncDir(cfg.Data)
+		}
+		if err != nil {
+			return fmt.Errorf("data: %w", err)
+		}
+		log.Warn("`risknet node clean` was interrupted, so erased data may remain on disk; stop the node, and run the command again")
+	}
+	return nil
 }
 
 // writeCleanBackup writes the backup atomically.

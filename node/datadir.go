@@ -130,8 +130,14 @@ func (n *Node) openStore() (err error) {
 		OnCut: n.applyStoreChanges,                  // called after each transaction
 		Lacks: n.isUnlisted, Sum: n.listingChecksum, // in-memory lookups that save disk reads
 		OnRestore: n.reloadState, Room: n.disk.requireSpace}
-	if n.store, err = store.Open(dir, options); err != nil || !n.store.IgnoredAllCommands() {
+	if n.store, err = store.Open(dir, options); err != nil {
 		return err
+	}
+	if err := abandonClean(&n.cfg, n.log); err != nil {
+		return err
+	}
+	if !n.store.IgnoredAllCommands() {
+		return nil
 	}
 	raftLog, err := consensus.InspectFirstAndLast(filepath.Join(n.cfg.Data, "raft"))
 	if err != nil {
