@@ -170,7 +170,10 @@ func (t *journalTxn) expireRestoredAlerts(before int64) error {
 func RestoreJournal(savedDir, dir string, o JournalOptions, now, deletionTime int64) error {
 	merged, old := dir+".restored", dir+".old"
 	if _, err := os.Stat(dir); errors.Is(err, fs.ErrNotExist) {
-		_ = os.Rename(old, dir) // exists after a crash between the two renames below
+		// After a crash between the two renames below, old is the only complete local journal.
+		if err := os.Rename(old, dir); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
 	}
 	if err := errors.Join(os.RemoveAll(merged), os.RemoveAll(old)); err != nil {
 		return err
