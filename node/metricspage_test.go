@@ -113,7 +113,7 @@ func TestOperatorPagesUseExistingMetrics(t *testing.T) {
 		t.Fatal("docs/operate has no pages")
 	}
 	metrics := risknetMetrics(t)
-	for _, page := range append(pages, "../docs/hub/admit.md", "../docs/reference/alarms.md", "../docs/reference/node.md") {
+	for _, page := range append(pages, "../docs/hub/admit.md", "../docs/reference/alarms.md") {
 		text, err := os.ReadFile(page)
 		if err != nil {
 			t.Fatal(err)

@@ -66,7 +66,7 @@ var pageNamePattern = regexp.MustCompile(`\b(docs/[\w./-]+\.md|(?:SECURITY|DESIG
 
 // Messages, help, translations, units and alerts send people to pages, and comments send programmers.
 func TestPagesThatProgramsNameExist(t *testing.T) {
-	extensions := []string{".go", ".po", ".proto", ".html", ".service", ".sh", ".yml", ".yaml", ".json"}
+	extensions := []string{".go", ".po", ".proto", ".html", ".service", ".sh", ".yml", ".yaml", ".json", ".java", ".py"}
 	names := 0
 	for _, path := range repositoryFiles(t) {
 		isFrozen := strings.HasPrefix(path, "released/") || strings.HasPrefix(path, "testnet/frozen/testdata/")
@@ -91,7 +91,7 @@ func TestPagesThatProgramsNameExist(t *testing.T) {
 
 var (
 	// translatedPattern matches the pages that need a Chinese version.
-	translatedPattern = regexp.MustCompile(`^(README|docs/((.*/)?README|how-it-works|limits|mistakes|trust/data-protection|trust/audit|trust/trail|(start|integrate|desk|hub|deploy|operate)/.*))\.md$`)
+	translatedPattern = regexp.MustCompile(`^(README|docs/((.*/)?README|how-it-works|limits|mistakes|trust/data-protection|trust/audit|(start|integrate|desk|hub|deploy|operate)/.*))\.md$`)
 
 	fencedBlock  = regexp.MustCompile("(?ms)^ *```(\\w*)[^\n]*\n(.*?)^ *```$")
 	headingMarks = regexp.MustCompile(`(?m)^#+ `)

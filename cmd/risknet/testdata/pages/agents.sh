@@ -14,21 +14,20 @@ move_keys_into_agents() {
   export SOFTHSM2_CONF=$work/softhsm2.conf SSH_ASKPASS=$work/askpass SSH_ASKPASS_REQUIRE=force
   for who in ann bea; do
     start_agent $who
-    RISKNET_PASSPHRASE_FILE=$work/passphrase page deploy/keys#set-a-passphrase 1
+    RISKNET_PASSPHRASE_FILE=$work/passphrase page operate/keys#set-a-passphrase 1
     risknet status
     refused risknet draft list
     says 'needs a passphrase'
     RISKNET_PASSPHRASE_FILE=$work/passphrase risknet draft list
-    page deploy/keys#use-ssh-agent 1
+    page operate/keys#use-ssh-agent 1
     risknet draft list
     ssh-add -L > signing.key
   done
   SSH_AUTH_SOCK=$work/ann.agent refused risknet draft list
   says 'does not have the key'
   start_agent ca
-  page deploy/keys#store-the-ca-key-in-an-hsm-pkcs11 1
+  page operate/keys#store-the-ca-key-in-an-hsm-pkcs11 1
   mv ca.pub ca.key
-  all_typed deploy/keys
 }
 
 protect_keys=move_keys_into_agents

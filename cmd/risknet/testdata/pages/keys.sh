@@ -95,4 +95,8 @@ for node in n2 n3; do
 done
 page operate/keys#recover-lost-hub-keys 3
 
+# agents.sh types these.
+skip operate/keys#set-a-passphrase 1
+skip operate/keys#use-ssh-agent 1
+skip operate/keys#store-the-ca-key-in-an-hsm-pkcs11 1
 all_typed operate/keys operate/certificates
