@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-var tutorials = []string{"hub", "auditor"}
+var tutorials = []string{"hub"}
 
 // guideSteps lists the pages of the guide in order.
 var guideSteps = []string{

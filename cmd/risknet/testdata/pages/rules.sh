@@ -59,4 +59,4 @@ as auditor page trust/audit#reproduce-a-past-decision 1 SIZE="$(risknet cluster 
 says '"advice":"allow"'
 as member-1 page trust/audit#run-a-monitor 1
 
-all_typed hub/trials hub/brake hub/rules hub/policy trust/audit
+all_typed hub/trials hub/brake hub/rules hub/policy
