@@ -14,7 +14,7 @@ import (
 
 var lawWorlds = flag.Int("worlds", tier.Count(4, 40), "the number of random rule sets on which TestLaws tries each law")
 
-// TestLaws asserts the laws of docs/integrate/precedence.md on random listings, rules and own controls.
+// TestLaws asserts the laws of docs/integrate/answer.md on random listings, rules and own controls.
 func TestLaws(t *testing.T) {
 	for seed := range uint64(*lawWorlds) {
 		random := rand.New(rand.NewPCG(seed, 11))

@@ -16,7 +16,7 @@ import (
 
 func TestGeneratedJavaClientOfTheManual(t *testing.T) {
 	installed.Require(t, "mvn", "javac", "keytool", "openssl", "curl")
-	page, err := os.ReadFile("../docs/reference/clients.md")
+	page, err := os.ReadFile("openapi/README.md")
 	must(t, err)
 	commands := regexp.MustCompile(`\n(?:\n    .*)+`).FindAllString(string(page), -1)
 	if len(commands) != 3 {
@@ -27,7 +27,7 @@ func TestGeneratedJavaClientOfTheManual(t *testing.T) {
 	n := startNetworkStaleAfter(t, "30s")
 	n.issueCertificate("tls")
 	n.runAs("member-1", "list", "add", "--kind", "merchant", "0102/4711", "--code", "12", "--here", "deny", "--yes")
-	must(t, os.WriteFile(n.path("Pay.java"), []byte(codeOfPage(t, "../reference/clients.md", "java")), 0o600))
+	must(t, os.WriteFile(n.path("Pay.java"), []byte(codeOfPage(t, "../../examples/openapi/README.md", "java")), 0o600))
 	shell := func(script, node string) string {
 		command := exec.CommandContext(t.Context(), "sh", "-ec", script)
 		command.Dir = n.dir

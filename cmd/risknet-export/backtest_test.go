@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"reflect"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -38,8 +37,7 @@ func TestExportedDecisionsReplayLikeTheRawFile(t *testing.T) {
 	n.exportUntilNow(exitDone, "--dir", "warehouse")
 	n.writeFile("tokens.csv", "token\nx\n")
 	n.writeFile("chargebacks.csv", "transaction_id\nx\n")
-	blocks := manualsSQL(start.UnixMilli())
-	n.query(python, "duckdb", slices.Concat(blocks[1], blocks[backtestBlock]))
+	n.query(python, "duckdb", exampleSQL("duckdb", "backtest"))
 
 	type figures struct {
 		Payments, Frauds, Caught, Stopped int

@@ -51,10 +51,10 @@ func TestManualsQueriesGiveTheFiguresOfASeparateCount(t *testing.T) {
 		}
 	}
 	n.writeFile("chargebacks.csv", chargebacks)
-	blocks := manualsSQL(decisionTime(payments[0].answers[0]))
+	queries := exampleQueries(decisionTime(payments[0].answers[0]))
 	want := countSeparately(payments)
-	for i, engine := range []string{"clickhouse", "duckdb"} {
-		statements := slices.Concat(blocks[i], slices.Concat(blocks[2:backtestBlock]...), []string{"SELECT count(*), sum(CAST(facts['score'] AS INT)) FROM payments"})
+	for _, engine := range []string{"clickhouse", "duckdb"} {
+		statements := slices.Concat(exampleSQL(engine, "views"), queries, []string{"SELECT count(*), sum(CAST(facts['score'] AS INT)) FROM payments"})
 		results := n.query(python, engine, statements)
 		for j, got := range results[len(results)-len(want):] {
 			if !slices.Equal(got, want[j]) || len(got) == 0 {
@@ -77,7 +77,7 @@ func TestFilesOfV050AndOfTodayAreOneTable(t *testing.T) {
 		parquet.Compression(&parquet.Zstd), parquet.DataPageVersion(1), parquet.DefaultEncodingFor(parquet.ByteArray, &parquet.Plain)))
 	n.writeFile("tokens.csv", "token\n")
 	n.writeFile("chargebacks.csv", "transaction_id\n")
-	results := n.query(python, "duckdb", append(manualsSQL(0)[1], "SELECT count(*), sum(amount) FROM decisions JOIN matches USING (id)"))
+	results := n.query(python, "duckdb", append(exampleSQL("duckdb"), "SELECT count(*), sum(amount) FROM decisions JOIN matches USING (id)"))
 	if got := results[len(results)-1]; !slices.Equal(got, []string{"2 23"}) {
 		t.Errorf("got %q, want both rows", got)
 	}
@@ -89,18 +89,29 @@ func (n *network) files(pattern string) []string {
 
 func isChargedBack(p *payment) bool { return p.amount%17 == 0 }
 
-// backtestBlock is the index of the manual's block that only DuckDB runs, after the five queries.
-const backtestBlock = 8
+var sqlComment = regexp.MustCompile(`(?m)^--.*\n`)
 
-// manualsSQL returns the statements of each block of the manual's page, for the two months from a time on.
-func manualsSQL(millis int64) (blocks [][]string) {
+// exampleSQL returns the statements of the named files in examples/warehouse.
+func exampleSQL(names ...string) (statements []string) {
+	for _, name := range names {
+		text := string(must(os.ReadFile("../../examples/warehouse/" + name + ".sql")))
+		for statement := range strings.SplitSeq(sqlComment.ReplaceAllString(text, ""), ";\n") {
+			if statement = strings.TrimSpace(statement); statement != "" {
+				statements = append(statements, statement)
+			}
+		}
+	}
+	return statements
+}
+
+// exampleQueries returns the statements of queries.sql, for the two months from a time on.
+func exampleQueries(millis int64) (queries []string) {
 	month := time.UnixMilli(millis).UTC()
 	dates := strings.NewReplacer("2026-12-01", month.Format("2006-01")+"-01", "2027-01-01", month.AddDate(0, 2, 0).Format(time.DateOnly))
-	page := dates.Replace(string(must(os.ReadFile("../../docs/reference/warehouse-sql.md"))))
-	for _, match := range regexp.MustCompile("(?s)```sql\n(.*?);\n```").FindAllStringSubmatch(page, -1) {
-		blocks = append(blocks, strings.Split(match[1], ";\n"))
+	for _, query := range exampleSQL("queries") {
+		queries = append(queries, dates.Replace(query))
 	}
-	return blocks
+	return queries
 }
 
 var timeCell = regexp.MustCompile(`^\d{4}-\d\d-\d\d \d\d`)
@@ -216,7 +227,7 @@ func (n *network) cpuTime() (total time.Duration) {
 	return total
 }
 
-// The log has the figures of docs/reference/warehouse-sql.md. Only the size does not depend on the machine.
+// The log has the figures of docs/integrate/warehouse.md. Only the size does not depend on the machine.
 func TestCostOfTheExport(t *testing.T) {
 	n := startNetwork(t)
 	n.withoutOutcomes, n.merchants = true, 1e9 // tokens that never repeat take the most space

@@ -19,9 +19,6 @@ import (
 	"github.com/risknet/risknet/internal/testkit/installed"
 )
 
-// hiveBlock is the index of the manual's block with the tables for Hive.
-const hiveBlock = backtestBlock + 1
-
 func TestHiveReadsTheExportWithTheManualsTables(t *testing.T) {
 	libraries := tool(t, "hive")
 	installed.Require(t, "java")
@@ -32,7 +29,7 @@ func TestHiveReadsTheExportWithTheManualsTables(t *testing.T) {
 		wantSum += int64(len(p.answers)) * p.amount
 	}
 	n.exportUntilNow(exitDone, "--dir", "warehouse")
-	statements := manualsSQL(0)[hiveBlock]
+	statements := exampleSQL("hive")
 	decisions, outcomes := n.files("warehouse/decisions/*/*"), n.files("warehouse/outcomes/*/*")
 
 	for _, version := range []string{"2.3.9", "3.1.3"} {

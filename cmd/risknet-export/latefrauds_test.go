@@ -38,8 +38,8 @@ func TestManualSelectsThePaymentsOfAffectedPayees(t *testing.T) {
 			}
 		}
 	}
-	page := string(must(os.ReadFile("../../docs/desk/latefrauds.md")))
-	query := regexp.MustCompile("(?s)```sql\n(.*?)```").FindStringSubmatch(page)[1]
+	page := string(must(os.ReadFile("../../docs/desk/frauds.md")))
+	query := exampleSQL("latefrauds")[0]
 	tables := []string{
 		"CREATE TEMPORARY TABLE payments (transaction_id TEXT, paid_at TIMESTAMP, amount BIGINT, currency TEXT, status TEXT, card TEXT, merchant TEXT)",
 		"CREATE TEMPORARY TABLE findings (transaction_id TEXT, recorded_at TIMESTAMP)",
@@ -55,7 +55,7 @@ func TestManualSelectsThePaymentsOfAffectedPayees(t *testing.T) {
 	n.query(python, "duckdb", append(tables, "COPY ("+query+") TO 'affected.csv'"))
 	n.writeFile("outcomes.csv", outcomes)
 	n.risknet("decision", "outcome", "confirmed_fraud", "--file", "outcomes.csv")
-	out := n.risknet(strings.Fields(regexp.MustCompile(`decision report --file.*`).FindString(page))...)
+	out := n.risknet(strings.Fields(regexp.MustCompile(`decision report --file affected.*`).FindString(page))...)
 	for _, want := range []string{"tier 2 for 30 days; payers defrauded in 28 days: 6 of 10 ", ": 3 of 100 ", " 1 accepted"} {
 		if !strings.Contains(out, want) {
 			t.Errorf("%q is missing from:\n%s", want, out)

@@ -38,16 +38,16 @@ func TestManualsQueriesCountPaymentsNotChecks(t *testing.T) {
 	n.writeFile("tokens.csv", "token\nx\n")
 	n.writeFile("chargebacks.csv", "transaction_id\nCARDS\nRETRY\n")
 
-	blocks := manualsSQL(time.Now().UnixMilli())
-	views, precision, hours := blocks[2], blocks[5][0], blocks[6][0]
+	examples := exampleQueries(time.Now().UnixMilli())
+	precision, hours := examples[2], examples[3]
 	queries := []string{
 		"SELECT transaction_id, amount FROM payments ORDER BY transaction_id",
 		"SELECT sum(payments), sum(stopped) FROM (" + hours + ") WHERE hour > now() - INTERVAL 1 DAY",
 		"SELECT * FROM (" + precision + ") WHERE rule LIKE 'own/%' ORDER BY rule",
 	}
 	want := []string{"CARDS 300", "CARDS 300", "COUPON 100", "OLD 1000", "RETRY 200", "4 1", "own/high 1 1 0", "own/raised 3 2 1"}
-	for i, engine := range []string{"clickhouse", "duckdb"} {
-		results := n.query(python, engine, slices.Concat(blocks[i], views, queries))
+	for _, engine := range []string{"clickhouse", "duckdb"} {
+		results := n.query(python, engine, slices.Concat(exampleSQL(engine, "views"), queries))
 		if got := slices.Concat(results[len(results)-len(queries):]...); !slices.Equal(got, want) {
 			t.Errorf("%s:\ngot  %q\nwant %q", engine, got, want)
 		}

@@ -14,7 +14,7 @@ import (
 	"github.com/risknet/risknet/internal/testkit/installed"
 )
 
-// TestIntegratingGuide runs the commands in docs/integrate/check.md; see [TestTutorials].
+// TestIntegratingGuide runs the commands in docs/integrate/check.md; see [compareWithPage].
 //
 // If RISKNET_CLEAN_ROOT is set, the commands run in that root directory, which must contain a fresh
 // clone in /risknet. .ci/cleanroot creates one. The test then prints the elapsed time, because the

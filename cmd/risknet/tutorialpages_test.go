@@ -3,12 +3,9 @@ package main
 import (
 	"os"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 )
-
-var tutorials = []string{"hub"}
 
 // guideSteps lists the pages of the guide in order.
 var guideSteps = []string{
@@ -79,7 +76,7 @@ func maskVolatile(actual string) string { return volatilePattern.ReplaceAllStrin
 // Only the English pages are run, so the Chinese pages must have identical blocks.
 func TestPagesHaveTheSameBlocksInBothLanguages(t *testing.T) {
 	pages := []string{integratingGuide, backtestReference, ruleExamples}
-	for _, name := range slices.Concat(guideSteps, tutorials) {
+	for _, name := range guideSteps {
 		pages = append(pages, tutorialPath(name))
 	}
 	for _, page := range pages {

@@ -20,26 +20,9 @@ var rewritePages = flag.Bool("rewrite", false, "write what the tutorials' comman
 // buildCommand appears once on each page. The tests skip it, because the program is already built.
 const buildCommand = "go build -o risknet ./cmd/risknet\n"
 
-// TestTutorials runs all commands of each tutorial in one shell, as a reader would. A code block
-// labeled with a file name is saved to that file. A text block that follows commands must show
-// their complete output; see [matchesOutput].
-func TestTutorials(t *testing.T) {
-	t.Parallel()
-	for _, name := range tutorials {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			runAndComparePage(t, tutorialPath(name), readBlocks(t, tutorialPath(name)))
-		})
-	}
-}
-
-// runAndComparePage runs a page's blocks and compares the actual output with the documented output.
-// With -rewrite, it updates the page in both languages.
-func runAndComparePage(t *testing.T, path string, blocks []guideBlock) {
-	t.Helper()
-	compareWithPage(t, path, blocks, runBlocks(t, blocks))
-}
-
+// compareWithPage compares the actual output of a page's blocks with the documented output. A text block that
+// follows commands must show their complete output; see [matchesOutput]. With -rewrite, it updates the page in
+// both languages.
 func compareWithPage(t *testing.T, path string, blocks []guideBlock, actual []string) {
 	t.Helper()
 	updatedBlocks := slices.Clone(blocks)

@@ -57,7 +57,7 @@ func cpuTime(site *desktest.Site) time.Duration {
 	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
 }
 
-// The log has the figures of docs/desk/merchants.md.
+// The log has the measured times.
 func TestRankingOfManyDisputedMerchants(t *testing.T) {
 	site := desktest.New(t)
 	disputed := fillWithDisputes(site)

@@ -91,7 +91,7 @@ func TestPagesThatProgramsNameExist(t *testing.T) {
 
 var (
 	// translatedPattern matches the pages that need a Chinese version.
-	translatedPattern = regexp.MustCompile(`^(README|docs/((.*/)?README|how-it-works|limits|mistakes|trust/data-protection|trust/audit|(start|integrate|desk|hub|deploy|operate)/.*))\.md$`)
+	translatedPattern = regexp.MustCompile(`^(README|docs/((.*/)?README|how-it-works|limits|mistakes|trust/data-protection|trust/audit|results/sharing|(start|integrate|desk|hub|deploy|operate)/.*))\.md$`)
 
 	fencedBlock  = regexp.MustCompile("(?ms)^ *```(\\w*)[^\n]*\n(.*?)^ *```$")
 	headingMarks = regexp.MustCompile(`(?m)^#+ `)
@@ -159,6 +159,22 @@ func TestChinesePagesLinkToChinesePages(t *testing.T) {
 			if translation != page && exists(translation) {
 				t.Errorf("%s links to %s, which has a Chinese version", page, file)
 			}
+		}
+	}
+}
+
+var figurePattern = regexp.MustCompile(`\d+(?:[.,]\d+)*%?`)
+
+// bench/sharing writes only the English page, so its translation must follow each new measurement.
+func TestChinesePageOnSharingHasTheMeasuredFigures(t *testing.T) {
+	const page = "docs/results/sharing.md"
+	figures := func(path string) []string {
+		return slices.Compact(slices.Sorted(slices.Values(figurePattern.FindAllString(readText(t, path), -1))))
+	}
+	translated := figures(chinesePath(page))
+	for _, figure := range figures(page) {
+		if !slices.Contains(translated, figure) {
+			t.Errorf("%s lacks the figure %s", chinesePath(page), figure)
 		}
 	}
 }

@@ -53,11 +53,11 @@ risknet cluster wait
 risknet list suspend "$listing"
 answers hub 203.0.113.99 '"listed":false'
 risknet list resume "$listing"
-page hub/listings#suspend-a-listing 1 LISTING="$listing"
+page desk/listings#suspend-a-listing 1 LISTING="$listing"
 acme feedback --listing "$listing" --action hold_funds
 eventually prints '"taken":{"hold_funds":1}' risknet list get --kind ip 203.0.113.99 -o json
-page hub/listings#limit-how-long-listings-last 1
-page hub/listings#protect-a-subject 1
+page desk/listings#limit-how-long-listings-last 1
+page desk/listings#protect-a-subject 1
 risknet protect end "$(risknet protect list -o json | jq -r '.[0].id')" --note 'moved to another bank'
 
 risknet list find --reporter member-1 --code 99 --ends-before 2099-01-02
@@ -84,4 +84,4 @@ page hub/leave#revoke-its-access 1
 risknet cluster status -o json | jq -e 'all(.name != "acme-1")'
 prints 'acme .* has left. Still to do: replace the token key' risknet cluster status
 
-all_typed hub/listings hub/leave
+all_typed hub/leave
