@@ -52,7 +52,7 @@ func checkTimes(site *desktest.Site, count int) (median, tail time.Duration) {
 	return times[count/2], times[count*99/100]
 }
 
-// The log has the figures of docs/reference/investigations.md.
+// The log has the measured times.
 func TestPagesOfALargeAndASmallMerchant(t *testing.T) {
 	site := desktest.New(t)
 	fill(site)
