@@ -2,6 +2,9 @@
 . "${BASH_SOURCE%/*}/lib.sh"
 test_network
 cd "$profiles"
+# Unlike the hub of a real network, that of a test network starts without a sealing key.
+risknet key seal --out hub.seal
+echo 'sealing_keys: [hub.seal]' >> hub.yaml
 
 page hub/products#request-and-grant-a-product 1 acme=member-1
 risknet cluster wait
