@@ -143,9 +143,6 @@ const maxOutcomes = 1_000
 func (c *Client) ReportOutcomes(
 	ctx context.Context, outcomes []*apiv1.PaymentOutcome,
 ) (results []*apiv1.PaymentOutcomeResult, err error) {
-	if outcomes, err = c.fitDatesToProtocol(ctx, outcomes); err != nil {
-		return nil, err
-	}
 	isFinding := func(o *apiv1.PaymentOutcome) bool { return paymentoutcome.Parse(o.Result).IsFinding() }
 	for batch := range loop.TimedChunks(outcomes, maxOutcomes, askTimeout, isFinding) {
 		request := &apiv1.ReportOutcomesRequest{}

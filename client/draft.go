@@ -461,7 +461,7 @@ func (a *Author) signDraft(c *risk.Command, bodies []risk.Body) (*risk.Signed, e
 // keys.
 func NewCosigner(c *Client, keys ...ed25519.PrivateKey) (*Author, error) {
 	outbox, err := c.outbox()
-	return &Author{Keys: keys, To: c, Outbox: outbox}, err
+	return &Author{Keys: keys, To: c, Outbox: outbox, gate: &protocolGate{node: c}}, err
 }
 
 // AuditorKeys returns the keys that may cosign with the hub: the unretired keys of all live
@@ -515,6 +515,11 @@ func (d *CommandDraft) hasOnlyComplaintActs() bool {
 func (a *Author) Cosign(d *CommandDraft) error {
 	if _, err := d.MaySign(a.KeyIDs()...); err != nil {
 		return err
+	}
+	for _, command := range d.commands {
+		if err := a.verifyMaySign(context.Background(), command.Params); err != nil {
+			return problem.Errorf("cannot be signed: %w", err)
+		}
 	}
 	for _, command := range d.signed { // record now, as another person may send the draft
 		if err := a.Outbox.recordSending(command); err != nil {

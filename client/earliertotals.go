@@ -188,11 +188,10 @@ func decryptEarlierTotals(stored *apiv1.ClosedDay, keys [][]byte) *figures.Earli
 func readEarlierTotals(
 	ctx context.Context, node ClosedDaySource,
 ) (totals *figures.EarlierTotals, isUnreadable bool, err error) {
-	ledger, hasLedger := node.(commitmentNode)
-	if role := node.Profile().Role(); !hasLedger || role != identity.RoleHub && role != identity.RoleAuditor {
+	if role := node.Profile().Role(); role != identity.RoleHub && role != identity.RoleAuditor {
 		return nil, false, nil
 	}
-	committed, err := ledger.DayCommitments(ctx, risk.EarlierTotalsDate, risk.EarlierTotalsDate)
+	committed, err := node.DayCommitments(ctx, risk.EarlierTotalsDate, risk.EarlierTotalsDate)
 	if err != nil || len(committed) == 0 {
 		return nil, false, err
 	}

@@ -115,14 +115,6 @@ func CommitDays(ctx context.Context, node FigureNode, sender Sender, from, until
 	return len(params.Days), nil
 }
 
-// commitmentNode is the part of [Client] that reads the hashes of closed days from the ledger.
-type commitmentNode interface {
-	Network(ctx context.Context) (*apiv1.NetworkResponse, error)
-	DayCommitments(ctx context.Context, from, to string) (map[risk.Hash]bool, error)
-}
-
-var _ commitmentNode = (*Client)(nil)
-
 // DayCommitments returns the hashes of closed days in the ledger.
 func (c *Client) DayCommitments(ctx context.Context, from, to string) (map[risk.Hash]bool, error) {
 	out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.ListCommitmentsResponse, error) {

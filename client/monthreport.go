@@ -61,11 +61,10 @@ func ExplainEmptyMonth(report *figures.Month) error {
 // addInstitutionsWithoutDays adds the institutions that run nodes but closed no days. It applies
 // only to the hub's report.
 func addInstitutionsWithoutDays(ctx context.Context, node ClosedDaySource, report *figures.Month, now time.Time) error {
-	ledger, ok := node.(commitmentNode)
-	if profile := node.Profile(); !ok || profile.Role() != identity.RoleHub || report.Closed == 0 {
+	if node.Profile().Role() != identity.RoleHub || report.Closed == 0 {
 		return nil
 	}
-	network, err := ledger.Network(ctx)
+	network, err := node.Network(ctx)
 	if err != nil {
 		return err
 	}
@@ -83,15 +82,11 @@ func addInstitutionsWithoutDays(ctx context.Context, node ClosedDaySource, repor
 func markUncommitted(
 	ctx context.Context, node ClosedDaySource, report *figures.Month, last string, days []figures.Day,
 ) error {
-	ledger, ok := node.(commitmentNode)
-	if !ok {
-		return nil
-	}
-	network, err := ledger.Network(ctx)
+	network, err := node.Network(ctx)
 	if err != nil || network.Protocol < risk.KindCloseDays.Protocol() {
 		return err
 	}
-	committed, err := ledger.DayCommitments(ctx, report.Name+"-01", last)
+	committed, err := node.DayCommitments(ctx, report.Name+"-01", last)
 	if err != nil {
 		return err
 	}

@@ -123,3 +123,17 @@ func TestOneDraftRaisesThroughAllVersions(t *testing.T) {
 	n.must(err)
 	n.wantProtocol(risk.ProtocolVersion)
 }
+
+func TestCosignerRefusesADraftBelowTheWritableProtocol(t *testing.T) {
+	t.Parallel()
+	n := startWithOptions(t, Options{Nodes: 1, Tune: shortElections, Protocol: client.OldestWritableProtocol - 1})
+	oneKeyAuthor, twoKeyAuthor := n.hubAuthors()
+	_, err := oneKeyAuthor.Drafting(twoKeyAuthor.KeyIDs()[1]).Do(n.ctx, &risk.ActivateRules{Version: 1}, nil, nil)
+	drafted, ok := errors.AsType[*client.AddedToDraftError](err)
+	if !ok {
+		t.Fatalf("no draft: %v", err)
+	}
+	cosigner, err := client.NewCosigner(n.client("hub", ""), twoKeyAuthor.Keys[1])
+	n.must(err)
+	n.wantRaiseRequired("cosign", cosigner.Cosign(drafted.Draft))
+}

@@ -68,6 +68,7 @@ type LiftPlan struct {
 type liftNode interface {
 	weightReader
 	listingFinder
+	LookupReporters(ctx context.Context, ids ...risk.ListingID) ([]string, error)
 }
 
 type listingFinder interface {
@@ -168,21 +169,15 @@ func findOwnListings(ctx context.Context, node listingFinder, kind risk.Kind, va
 	return slices.DeleteFunc(listings, func(l *apiv1.Listing) bool { return requireOwnAndCurrent(l, node.Profile()) != nil }), err
 }
 
-// reporterFinder is a whole client. The console's node lacks the method, and lifts no ids.
-type reporterFinder interface {
-	LookupReporters(ctx context.Context, ids ...risk.ListingID) ([]string, error)
-}
-
 // verifyReporters keeps one wrong id from stopping a lift halfway. A single id needs only the network's answer.
 func (r Lift) verifyReporters(ctx context.Context, node liftNode) error {
 	if len(r.IDs) == 0 {
 		return problem.Errorf("lift: no listing was specified; use an id from the output of list get")
 	}
-	finder, canFind := node.(reporterFinder)
-	if !canFind || r.AreOwn || len(r.IDs) == 1 {
+	if r.AreOwn || len(r.IDs) == 1 {
 		return nil
 	}
-	reporters, err := finder.LookupReporters(ctx, r.IDs...)
+	reporters, err := node.LookupReporters(ctx, r.IDs...)
 	if err != nil {
 		return err
 	}

@@ -38,6 +38,7 @@ type testNode struct {
 	answers *answers.Service
 	// writesNotes makes the node write a note for each check and mark no record, as v0.3.0 did.
 	writesNotes bool
+	queuedNotes []*store.PaymentNote
 	// counterBytes is the memory for velocity counters. Zero is enough for a few hundred payments.
 	counterBytes int64
 }
@@ -95,10 +96,14 @@ func (node *testNode) open() {
 
 // startService starts the check service, which records checks with keeper.
 func (node *testNode) startService(keeper *Keeper) {
+	record := keeper.Record
+	if node.writesNotes {
+		record = node.queueNote
+	}
 	node.service = serving.New(serving.Config{Institution: "member", Now: node.now, Checker: node.checker, Keys: node.keys, Stage: &serving.AnswerUsage{},
 		Metrics:    serving.NewMetrics(prometheus.NewRegistry()),
 		IsServed:   func(caller identity.Identity) bool { return caller.Institution != "stranger" },
-		MaySendRaw: func(identity.Identity) error { return nil }, Record: keeper.Record, Unrecorded: keeper.CountDropped,
+		MaySendRaw: func(identity.Identity) error { return nil }, Record: record,
 		Decisions: node.answers.Recorder})
 }
 
@@ -212,7 +217,7 @@ func (node *testNode) searchListingChanges() {
 func (node *testNode) writeNotes() {
 	node.t.Helper()
 	_, err := node.keeper.checks.Newest() // flushes the log
-	if err := errors.Join(err, node.keeper.writeQueuedNotes(), node.keeper.expire()); err != nil {
+	if err := errors.Join(err, node.writeQueuedNotes(), node.keeper.expire()); err != nil {
 		node.t.Fatal(err)
 	}
 }

@@ -124,7 +124,7 @@ func TestRebuiltCountersAreLowerBoundsAfterAGap(t *testing.T) {
 		gap     string
 	}{
 		"one node":              {},
-		"older release":         {&fakeSibling{surveyErr: status.Error(codes.Unimplemented, "")}, "+node"},
+		"sibling is down":       {&fakeSibling{surveyErr: status.Error(codes.Unavailable, "")}, "+node"},
 		"sibling fails later":   {&fakeSibling{readErr: status.Error(codes.Unavailable, "")}, "+node"},
 		"expired in the window": {&fakeSibling{survey: &apiv1.HistorySurvey{KeptFromMs: noon - minuteMillis}}, "+kept"},
 		"expired before it":     {&fakeSibling{survey: &apiv1.HistorySurvey{KeptFromMs: noon - 11*minuteMillis}}, ""},

@@ -53,9 +53,3 @@ func Row(p *stored.Payment) *apiv1.Decision {
 	}
 	return row
 }
-
-// IsFromOldNode reports whether a node of v0.5.0 computed the activity. That release merges the cards of one
-// order and ignores all but the last advice. Its rows have no decision id in their answers.
-func IsFromOldNode(a *apiv1.SubjectActivity) bool {
-	return len(a.GetNewest()) > 0 && a.Newest[0].Answer.GetDecisionId() == ""
-}

@@ -2,7 +2,7 @@
 // amount, and delay or hold the funds.
 //
 // Advice is not a single scale. For example, hold_funds authorizes a payment that step_up stops. So reasons are
-// combined as a union of duties, in which no reason can remove another's. See docs/integrate/precedence.md.
+// combined as a union of duties, in which no reason can remove another's. See docs/integrate/answer.md.
 package duty
 
 import "github.com/risknet/risknet/risk"

@@ -61,12 +61,12 @@ type testNode struct {
 type service struct {
 	apiv1.UnimplementedSiblingsServer
 	network *network
-	keeper  *Keeper // nil for an earlier release
+	keeper  *Keeper // nil if the node counts no payments
 }
 
 func (s service) FollowPayments(req *apiv1.FollowPaymentsRequest, stream grpc.ServerStreamingServer[apiv1.FollowPaymentsResponse]) error {
 	if s.keeper == nil {
-		return s.UnimplementedSiblingsServer.FollowPayments(req, stream)
+		return errNoCounters
 	}
 	return s.keeper.FollowPayments(req, link{stream, s.network})
 }
@@ -104,7 +104,7 @@ func (n *network) dial(record *risk.NodeRecord) (grpc.ClientConnInterface, error
 }
 
 // start starts a node without counters.
-func (n *network) start(i int, isEarlierRelease bool) *testNode {
+func (n *network) start(i int, countsNothing bool) *testNode {
 	checker, err := check.New(check.Config{Dynamics: check.NewVelocityCounters(4096, 0, 0), MaxAge: 1000 * time.Hour})
 	if err != nil {
 		n.Fatal(err)
@@ -117,7 +117,7 @@ func (n *network) start(i int, isEarlierRelease bool) *testNode {
 	ctx, cancel := context.WithCancel(n.Context())
 	var running sync.WaitGroup
 	s := service{network: n}
-	if !isEarlierRelease {
+	if !countsNothing {
 		e := &env.Env{ID: id, Identity: identity.Identity{Institution: "bank"}, Log: slog.New(slog.DiscardHandler), Now: time.Now, Dial: n.dial}
 		e.Nodes = func() ([]*risk.NodeRecord, error) { return n.records, nil }
 		s.keeper = New(e, checker, func(*check.Query) { node.payers.Add(1) })
@@ -238,7 +238,7 @@ func TestNodeDoesNotWaitForASiblingThatCannotHelp(t *testing.T) {
 	t.Run("it has none", func(t *testing.T) {
 		runNetwork(t, 1, func(n *network) { n.expect(n.start(0, false), 0, false) })
 	})
-	t.Run("an earlier release", func(t *testing.T) {
+	t.Run("it counts no payments", func(t *testing.T) {
 		runNetwork(t, 2, func(n *network) {
 			n.start(1, true)
 			node := n.start(0, false)

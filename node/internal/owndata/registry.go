@@ -8,9 +8,7 @@ package owndata
 import (
 	"context"
 	"fmt"
-	"path"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -111,23 +109,4 @@ func stepsOf(kinds []*Kind) (steps []*CopyStep) {
 		}
 	}
 	return steps
-}
-
-// Declares reports whether a file belongs to a kind. The name is relative to the data directory, with
-// forward slashes.
-func (r *Registry) Declares(name string) bool {
-	return slices.ContainsFunc(r.Kinds(), func(kind *Kind) bool { return Matches(kind.Files, name) })
-}
-
-// Matches reports whether a file, or a directory above it, matches one of the patterns of [path.Match].
-// The temporary file that replaces a file, with the suffix ".new", matches like the file itself.
-func Matches(patterns []string, name string) bool {
-	for name = strings.TrimSuffix(name, ".new"); name != "." && name != "/"; name = path.Dir(name) {
-		for _, pattern := range patterns {
-			if isMatch, _ := path.Match(pattern, name); isMatch {
-				return true
-			}
-		}
-	}
-	return false
 }
