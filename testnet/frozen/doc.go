@@ -30,6 +30,13 @@
 //	desk.tar.gz         the desk's settings and folder, and its network
 //	desk-backup.tar.gz  a backup of the desk
 //
+// A third network has a node that has run out of room, from v0.9.0 on. Its counters have dropped payments,
+// and its outcomes exceed their quota:
+//
+//	full.json            the time of the recording
+//	network-full.tar.gz  keys, certificates, profiles and the node's configuration
+//	full*.tar.gz         the node's data directories
+//
 // Do not record in the hour before 16:00 UTC, when the rule sets' day ends. Tests continue from the
 // time of the recording, and expect that day's spending totals.
 //

@@ -100,6 +100,9 @@ func freeze(ctx context.Context, program, outDir string) (err error) {
 	if err == nil {
 		err = freezeDesk(ctx, program, outDir)
 	}
+	if err == nil {
+		err = freezeFullNode(ctx, program, outDir)
+	}
 	if err != nil {
 		return errors.Join(err, os.RemoveAll(outDir)) // leave no incomplete release behind
 	}

@@ -25,7 +25,7 @@ import (
 
 // quickReleases is how many recent releases the quick tests open besides the first release, so that they
 // do not get slower with each release. The long tests open all releases.
-const quickReleases = 4
+const quickReleases = 3
 
 // The current version must open the data saved by each release and find everything in it.
 func TestOpenReleasedData(t *testing.T) {
@@ -60,6 +60,9 @@ func TestOpenReleasedData(t *testing.T) {
 			if r.hasProtocol12Data() {
 				wantRecorded(t, r.facts, protocol12Facts)
 			}
+			if r.hasEveryCounter() {
+				wantRecorded(t, r.facts, slices.Concat(velocityFacts, outcomeFacts(), ownControlFacts(), openTaskFacts))
+			}
 			n.wantFacts(t, r.facts)
 			n.wantAnswers(t, r.answers)
 			n.verifyLedger(t)
@@ -86,6 +89,10 @@ func TestOpenReleasedData(t *testing.T) {
 			if r.hasProtocol12Data() {
 				n.continueOnlinePayment(t)
 				n.importTermination(t)
+			}
+			if r.hasEveryCounter() {
+				n.continueMonthlyLimit(t)
+				n.reportWatchedAgent(t)
 			}
 		})
 		if i < len(releases)-tier.Count(1, len(releases)) {
@@ -116,6 +123,10 @@ func TestOpenReleasedData(t *testing.T) {
 				n.continueOnlinePayment(t)
 				n.importTermination(t)
 			}
+			if r.hasEveryCounter() {
+				n.continueMonthlyLimit(t)
+				n.reportWatchedAgent(t)
+			}
 		})
 		t.Run(entry.Name()+"/backup", func(t *testing.T) {
 			t.Parallel()
@@ -136,6 +147,10 @@ func TestOpenReleasedData(t *testing.T) {
 			if r.hasProtocol12Data() {
 				n.continueOnlinePayment(t)
 				n.importTermination(t)
+			}
+			if r.hasEveryCounter() {
+				n.continueMonthlyLimit(t)
+				n.reportWatchedAgent(t)
 			}
 		})
 		if r.hasOwnData() {
@@ -428,7 +443,7 @@ func (n *openedRelease) provokeAlerts(t *testing.T, r *release) {
 	t.Helper()
 	ctx := await.Context(t)
 	hub := n.author(t)
-	n.report(t, hub, alertedDevices[1])
+	n.report(t, hub, risk.KindDevice, alertedDevices[1])
 	wantedAlerts := map[string]expectedAlert{alertedTransaction(1): {"listed", risk.Allow.String()}}
 	var lifted []risk.ListingID
 	for _, identifier := range lastOfEachKind(r.answers) {
@@ -470,20 +485,20 @@ func lastOfEachKind(identifiers []CheckedIdentifier) []CheckedIdentifier {
 	return slices.Collect(maps.Values(last))
 }
 
-// report blacklists a device.
-func (n *openedRelease) report(t *testing.T, sender client.Sender, device string) {
+// report blacklists an identifier.
+func (n *openedRelease) report(t *testing.T, sender client.Sender, kind risk.Kind, value string) {
 	t.Helper()
 	keys, err := n.hub.Keyring(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
-	template := client.NewReport(risk.KindDevice, n.now())
-	rows, err := template.OpenRows(strings.NewReader(device+"\n"), n.now(), client.RowOptions{Format: client.FormatValues, Identity: "device"})
+	template := client.NewReport(kind, n.now())
+	rows, err := template.OpenRows(strings.NewReader(value+"\n"), n.now(), client.RowOptions{Format: client.FormatValues, Identity: kind.String()})
 	if err != nil {
 		t.Fatal(err)
 	}
 	importer := client.Importer{Template: template, Keys: keys, To: sender}
 	if result, err := importer.Run(t.Context(), rows); err != nil || result.Accepted != 1 {
-		t.Fatalf("%s: %+v, %v", device, result, err)
+		t.Fatalf("%s: %+v, %v", value, result, err)
 	}
 }

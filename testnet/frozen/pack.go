@@ -29,6 +29,10 @@ const (
 	stoppedExportFile = "export-stopped.json"
 	killedExportFile  = "export-killed.json"
 
+	fullNodeFile     = "full.json"
+	fullNetworkFile  = "network-full.tar.gz"
+	fullNodeDataFile = "full.tar.gz"
+
 	deskFile        = "desk.json"
 	deskNetworkFile = "desk.tar.gz"
 	deskBackupFile  = "desk-backup.tar.gz"

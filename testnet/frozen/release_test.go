@@ -28,6 +28,7 @@ import (
 	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/problem/readiness"
 	"github.com/risknet/risknet/internal/testkit/await"
+	"github.com/risknet/risknet/internal/testkit/releases"
 	"github.com/risknet/risknet/node"
 	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/risk"
@@ -44,6 +45,12 @@ type release struct {
 }
 
 func (r *release) file(name string) string { return filepath.Join(r.dir, name) }
+
+// isAtLeast reports whether the release is the named one, or a later one.
+func (r *release) isAtLeast(name string) bool {
+	position := func(name string) int { return slices.Index(releases.All, releases.Named(name)) }
+	return position(filepath.Base(r.dir)) >= position(name)
+}
 
 func loadRelease(t *testing.T, dir string) *release {
 	t.Helper()
@@ -332,7 +339,7 @@ func readCertificate(t *testing.T, file string) *x509.Certificate {
 	return cert
 }
 
-// nodeClockAuthor timestamps the hub's commands with the node's clock, whereas [client.Author] would
+// nodeClockAuthor timestamps commands with the node's clock, whereas [client.Author] would
 // use the real time.
 type nodeClockAuthor struct {
 	*client.Author
@@ -341,7 +348,12 @@ type nodeClockAuthor struct {
 
 func (n *openedRelease) author(t *testing.T) *nodeClockAuthor {
 	t.Helper()
-	a, err := client.NewAuthor(t.Context(), n.hub)
+	return n.authorOf(t, n.hub)
+}
+
+func (n *openedRelease) authorOf(t *testing.T, institution *client.Client) *nodeClockAuthor {
+	t.Helper()
+	a, err := client.NewAuthor(t.Context(), institution)
 	if err != nil {
 		t.Fatal(err)
 	}

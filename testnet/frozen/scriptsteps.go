@@ -100,6 +100,8 @@ func (s *fixtureBuilder) runAll() {
 	}
 	if s.firstProtocol >= terminationsProtocol {
 		s.useProtocol12()
+		s.makeOwnControls()
+		s.fillCounters()
 	}
 	s.submitDailyTotals("hub")
 	s.leaveOpenTasks()

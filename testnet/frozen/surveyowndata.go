@@ -41,6 +41,8 @@ func (s *surveyor) readOwnData(localClient *client.Client) {
 	}
 	if network.GetProtocol() >= terminationsProtocol {
 		s.readProtocol12(localClient)
+		s.readOwnControls(localClient)
+		s.readVelocity(localClient)
 	}
 }
 
@@ -123,13 +125,14 @@ func (s *surveyor) findChecks(localClient *client.Client, filter *apiv1.ListDeci
 // shortWindows is the number of windows below 24 hours. They may pass while a test runs.
 const shortWindows = 3
 
+func longWindows(values []int64) []int64 { return values[min(shortWindows, len(values)):] }
+
 // readCounters records the velocity of a payer.
 func (s *surveyor) readCounters(localClient *client.Client, payer string) {
 	facts := s.payerFacts(localClient, payer)
 	if facts == nil {
 		return
 	}
-	longWindows := func(values []int64) []int64 { return values[min(shortWindows, len(values)):] }
 	s.addFact(factCounters+" "+payer, map[string]any{
 		"count": longWindows(facts.Count), "amount": longWindows(facts.Amount), "parties": longWindows(facts.Parties),
 		"declined": longWindows(facts.DeclinedCount), "frauds": longWindows(facts.FraudCount),

@@ -24,6 +24,7 @@ var All = []Release{
 	{"v0.6.0", "a38a22ed1", 10},
 	{"v0.7.0", "7f8967156", 11},
 	{"v0.8.0", "60857ec93", 12},
+	{"v0.9.0", "5fca4a90d", 12},
 }
 
 // Newest returns the last release.
