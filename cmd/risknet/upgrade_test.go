@@ -10,10 +10,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// The page raises the protocol, so it begins with the newest release that lacks today's protocol.
 func TestUpgradePage(t *testing.T) {
 	t.Parallel()
-	older := releases.Before(risk.ProtocolVersion).Program(t)
+	older := releases.Newest().Program(t)
 	env := []string{"PORTS=" + upgradePorts, "OLDER=" + older, fmt.Sprint("PROTOCOL=", risk.ProtocolVersion)}
 	compareTypedBlocks(t, runPageScript(t, "upgrade", env))
 }

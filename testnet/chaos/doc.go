@@ -24,8 +24,8 @@
 //	RISKNET_CHAOS_PAGE      results page (docs/results/reliability.md)
 //	RISKNET_CHAOS_DIR       directory for the networks' files (the temporary directory)
 //	RISKNET_CHAOS_SEED      random seed, for repeating a test run (the current time)
-//	RISKNET_CHAOS_RELEASES  directory with binaries of earlier releases, built from the
-//	                        repository's history and named by their commits
+//	RISKNET_CHAOS_RELEASES  directory with the binary of the last release that lacks the newest
+//	                        protocol, named by its commit
 //
 // Without the "chaos" tag, the package contains only code that starts no processes and has its own
 // unit tests. [Witness] compares the acknowledgements that clients received with the answers of the

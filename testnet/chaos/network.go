@@ -64,7 +64,6 @@ type network struct {
 // networkOptions describes the network that a fault is tested on.
 type networkOptions struct {
 	nodes, voters int
-	protocol      uint32        // initial protocol version; zero means the newest
 	writePause    time.Duration // between a writer's commands; zero means writerPause
 	tune          func(*config.Config)
 	hosts         []string
@@ -97,7 +96,7 @@ func startNetwork(ctx context.Context, program, dir string, opts networkOptions)
 	}
 	startCtx, cancel := context.WithTimeout(ctx, 90*time.Second)
 	defer cancel()
-	p, err := testnet.Up(startCtx, testnet.Options{Dir: dir, Nodes: opts.nodes, Voters: opts.voters, Protocol: opts.protocol, Rules: industry.Source,
+	p, err := testnet.Up(startCtx, testnet.Options{Dir: dir, Nodes: opts.nodes, Voters: opts.voters, Rules: industry.Source,
 		Institutions: opts.institutions, Tune: tune, Hosts: opts.hosts, Prepare: prepare, Now: time.Now()})
 	if err != nil {
 		return nil, err

@@ -44,7 +44,7 @@ func rows() []row {
 		{name: "damaged-most", description: "bit flips in the files of all nodes but one, while they are stopped", options: threeVoters, fault: damageMostNodes},
 		{name: "full-disk", description: "a node's disk fills up until half of its reserve is left", options: threeVoters, checkSupport: canMount, prepare: onSmallDisk, fault: fullDisk},
 		{name: "last-byte", description: "another process fills a node's disk completely", options: threeVoters, checkSupport: canMount, prepare: onSmallDisk, fault: fillDiskCompletely},
-		{name: "older-program", description: "a version that is too old for the network is started by mistake", options: networkOptions{nodes: 3, voters: 3, protocol: 2}, checkSupport: checkReleasesAvailable, prepare: buildReleases, fault: startOlderProgram},
+		{name: "older-program", description: "a version that is too old for the network is started by mistake", options: networkOptions{nodes: 3, voters: 3}, checkSupport: checkReleaseAvailable, prepare: buildRelease, fault: startOlderProgram},
 		{name: "bad-disk", description: "a node's writes and syncs fail with EIO or ENOSPC", options: threeVoters, checkSupport: canTrace, fault: badDisk},
 		{name: "slow-disks", description: "every fsync on all voters takes 200 or 500 ms, and the leader is killed", options: threeVoters, checkSupport: canTrace, fault: slowDownDisks},
 		{name: "link-gaps", description: "ten 300 ms outages of the leader's link, which must not cause an election", options: threeVoters, checkSupport: checkNamespaceSupport, prepare: createNamespaces, fault: interruptLink},

@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/internal/testkit/installed"
-	"github.com/risknet/risknet/internal/testkit/releases"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -50,19 +49,17 @@ type rig struct {
 	result *Result
 	dir    string // parent directory of the row's networks
 	run    int
-	runs   int // the requested number of runs
 
 	program         string
-	releases        []releases.Release // one for each run, the oldest first
-	releasesDir     string             // programs of earlier releases, named by commit
-	replaceNetwork  bool               // the next run starts a new network
-	points          []string           // names of the crash points to hit
-	hitGoal         int                // target number of hits per crash point
-	attempts        map[string]int     // by crash point: attempts to hit it
-	hitCounts       map[string]int     // by crash point: hits, including earlier results
-	scenarioByPoint map[string]int     // by crash point: the index in crashScenarios that hit it
-	toolHits        map[string]int     // by crash point: hits in programs other than nodes
-	flips           []string           // descriptions of the bits flipped in files
+	olderProgram    string         // a release that is too old for the network
+	replaceNetwork  bool           // the next run starts a new network
+	points          []string       // names of the crash points to hit
+	hitGoal         int            // target number of hits per crash point
+	attempts        map[string]int // by crash point: attempts to hit it
+	hitCounts       map[string]int // by crash point: hits, including earlier results
+	scenarioByPoint map[string]int // by crash point: the index in crashScenarios that hit it
+	toolHits        map[string]int // by crash point: hits in programs other than nodes
+	flips           []string       // descriptions of the bits flipped in files
 }
 
 // rowRunner holds the settings that are common to all rows of a test run.
@@ -92,7 +89,7 @@ func (m *rowRunner) measure(ctx context.Context, faultRow *row) (*Result, error)
 		}
 	}
 	result.Unreached = map[string]string{}
-	r := &rig{logf: m.logf, runs: m.runs, points: m.points, hitGoal: m.hitGoal, attempts: map[string]int{}, hitCounts: addCounts(m.hits, nil), scenarioByPoint: map[string]int{}, toolHits: map[string]int{}, program: m.program, random: rand.New(rand.NewPCG(m.seed, uint64(len(faultRow.name)))), result: result, dir: filepath.Join(m.dir, faultRow.name)}
+	r := &rig{logf: m.logf, points: m.points, hitGoal: m.hitGoal, attempts: map[string]int{}, hitCounts: addCounts(m.hits, nil), scenarioByPoint: map[string]int{}, toolHits: map[string]int{}, program: m.program, random: rand.New(rand.NewPCG(m.seed, uint64(len(faultRow.name)))), result: result, dir: filepath.Join(m.dir, faultRow.name)}
 	defer func() { result.Hits = addCounts(result.Hits, r.toolHits) }()
 	if err := os.MkdirAll(r.dir, 0o700); err != nil {
 		return result, err

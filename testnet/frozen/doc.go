@@ -44,6 +44,7 @@
 // files to released/SHA256SUMS. The recorded keys are safe to publish, because they belong only to
 // these test networks.
 //
-// Add the release to internal/testkit/releases too. The tests with the build tag "upgrade" pick their
-// programs from that list, and run them beside the current version. .ci/upgrade runs these tests.
+// Add the release to internal/testkit/releases too. The tests with the build tag "upgrade" run the newest
+// release's nodes, command and libraries beside current nodes. They upgrade an older release only after
+// stopping all its nodes. .ci/upgrade runs these tests.
 package main

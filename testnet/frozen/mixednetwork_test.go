@@ -21,8 +21,7 @@ import (
 	"github.com/risknet/risknet/testnet"
 )
 
-// legacySpellings are spellings of identifiers that release v0.1.0 accepts and that are now
-// normalised differently.
+// legacySpellings are spellings of identifiers that v0.1.0 normalised differently.
 var legacySpellings = []string{
 	"email\tJohn.Smith@example.com", "email\tjose\u0301@example.org", "person\tname/ZHANG, San", "person\tname/买买提•艾力", "person\tHK/ID/A123456(3)",
 	"company\tname/Example Trading Co., Ltd.", "wallet\tTRC-20:TXFtuaJHjuDboYSn2erEDazLi52HCQLHNE", "wallet\ttron-mainnet:TXFtuaJHjuDboYSn2erEDazLi52HCQLHNE",
@@ -31,27 +30,18 @@ var legacySpellings = []string{
 	"wallet\tkplus:0812345678", "wallet\tk-plus:+66812345679", "wallet\ttng:60123456789", "wallet\tecny:0022000012345678", "wallet\tmy-new-pay:user-0815",
 }
 
-// forEachUpgrade runs a test with the newest release, which may already have the current protocol, and
-// with the last releases before protocols 11 and 12, which changed the advice.
-func forEachUpgrade(t *testing.T, test func(t *testing.T, from releases.Release)) {
-	for _, from := range []releases.Release{releases.Before(dutiesProtocol), releases.Before(terminationsProtocol), releases.Newest()} {
-		t.Run(from.Name, func(t *testing.T) {
-			t.Parallel()
-			test(t, from)
-		})
-	}
+// upgradePrograms returns the newest release's program and the current one. No older release may run
+// beside current nodes.
+func upgradePrograms(t *testing.T) (oldProgram, newProgram string) {
+	t.Helper()
+	return releases.Newest().Program(t), releases.CurrentProgram(t)
 }
 
-// The network runs an earlier release, except for one institution and its node, which run the
+// The network runs the newest release, except for one institution and its node, which run the
 // current version. An identifier that one version blacklists must be found by the other.
 func TestOldAndNewProgramsFindEachOthersListings(t *testing.T) {
 	t.Parallel()
-	forEachUpgrade(t, findEachOthersListings)
-}
-
-func findEachOthersListings(t *testing.T, from releases.Release) {
-	oldProgram := from.Program(t)
-	newProgram := releases.CurrentProgram(t)
+	oldProgram, newProgram := upgradePrograms(t)
 	for _, c := range []struct{ name, reporterProgram, reporter, checkerProgram, checker string }{
 		{"the release creates the listings", oldProgram, "member-2", newProgram, "member-1"},
 		{"the current version creates the listings", newProgram, "member-1", oldProgram, "member-2"},
@@ -67,18 +57,13 @@ func findEachOthersListings(t *testing.T, from releases.Release) {
 				}
 			}
 			n.wantEqualRoots(newProgram) // the checker's node has the listings
-			foundCount := 0
 			for _, answer := range n.checkFile(c.checkerProgram, c.checker, accepted) {
-				switch {
-				case answer.Listed:
-					foundCount++
-				case c.checkerProgram == oldProgram && answer.IsRefused: // the release refuses this spelling
-				default:
+				if !answer.Listed {
 					t.Errorf("%s %q is not found: %+v", answer.Kind, answer.Text, answer)
 				}
 			}
-			if foundCount < 300 {
-				t.Errorf("found only %d listings, want at least 300", foundCount)
+			if len(accepted) < 300 {
+				t.Errorf("only %d identifiers were listed, want at least 300", len(accepted))
 			}
 		})
 	}
@@ -116,7 +101,7 @@ type mixedNetwork struct {
 // startMixedNetwork starts a network with the old program, and then upgrades the second node.
 func startMixedNetwork(t *testing.T, oldProgram, newProgram string) *mixedNetwork {
 	n := startReleasedNetwork(t, oldProgram, "--nodes", "3")
-	n.upgradeNode(1, newProgram)
+	n.restartNode(1, newProgram)
 	return n
 }
 
@@ -140,12 +125,29 @@ func startReleasedNetwork(t *testing.T, oldProgram string, flags ...string) *mix
 	return n
 }
 
-// upgradeNode restarts a node with the current version.
-func (n *mixedNetwork) upgradeNode(i int, newProgram string) {
+// restartNode restarts a node with a program, which upgrades it or rolls it back.
+func (n *mixedNetwork) restartNode(i int, program string) {
 	n.t.Helper()
 	n.stopNode(i)
-	n.startProcess(i, exec.Command(newProgram, "node", "run", "--config", n.nodes[i].Config))
-	n.awaitOutput("", newProgram, "member-1", "cluster", "wait", "--timeout", "10s")
+	n.startNode(i, program)
+	n.awaitOutput("", program, "member-1", "cluster", "wait", "--timeout", "10s")
+}
+
+// upgradeAllAtOnce stops every node before it starts one, as an upgrade from an older release must.
+func (n *mixedNetwork) upgradeAllAtOnce(newProgram string) {
+	n.t.Helper()
+	for i := range n.nodes {
+		n.stopNode(i)
+	}
+	for i := range n.nodes {
+		n.startNode(i, newProgram)
+	}
+	n.wantEqualRoots(newProgram)
+}
+
+func (n *mixedNetwork) startNode(i int, program string) {
+	n.t.Helper()
+	n.startProcess(i, exec.Command(program, "node", "run", "--config", n.nodes[i].Config))
 }
 
 // stopNode stops a node if it is still running.
@@ -183,6 +185,14 @@ func (n *mixedNetwork) command(program, profile string, args ...string) *exec.Cm
 func (n *mixedNetwork) run(program, profile string, args ...string) (string, error) {
 	out, err := n.command(program, profile, args...).CombinedOutput()
 	return string(out), err
+}
+
+// writeFile creates a file in the directory in which commands run.
+func (n *mixedNetwork) writeFile(name, text string) {
+	n.t.Helper()
+	if err := os.WriteFile(filepath.Join(n.dir, name), []byte(text), 0o600); err != nil {
+		n.t.Fatal(err)
+	}
 }
 
 // importValues blacklists identifiers, and returns the ones that were accepted.

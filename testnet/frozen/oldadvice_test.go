@@ -21,6 +21,18 @@ func TestReplayReproducesDecisionsOfProtocol10(t *testing.T) {
 	testAdviceBeforeProtocol(t, 11, (*combinations).prepare)
 }
 
+func TestAdviceOfProtocol11SurvivesTheUpgrade(t *testing.T) {
+	t.Parallel()
+	testAdviceBeforeProtocol(t, 12, func(c *combinations) {
+		c.reportTwice("account", "0102/5000021200001", "--code", "1031", "--occurred-from", time.Now().AddDate(0, 0, -80).Format(time.DateOnly))
+		c.add("a transfer to a scam", "hold_funds", paymentFields{"payee.account": "0102/5000021200001"})
+		c.reportTwice("merchant", "0102/denied", "--code", "12")
+		c.add("a payout", "deny", paymentFields{"payee.merchant": "0102/denied", "phase": "post"})
+		c.add("a refund", "deny", paymentFields{"payee.merchant": "0102/denied", "phase": "post", "refund": "true"})
+	})
+}
+
+// testAdviceBeforeProtocol upgrades the last release before a protocol, and compares the decisions.
 func testAdviceBeforeProtocol(t *testing.T, protocol uint32, prepare func(*combinations)) {
 	oldProgram, newProgram := releases.Before(protocol).Program(t), releases.CurrentProgram(t)
 	n := startReleasedNetwork(t, oldProgram, "--nodes", "3")
@@ -42,11 +54,8 @@ func testAdviceBeforeProtocol(t *testing.T, protocol uint32, prepare func(*combi
 	replay := func() []decisionJSON {
 		return c.decide(newProgram, "auditor", "audit", "replay", "--until", size, "--check")
 	}
-	c.wantSame("replay from a released node", replay(), original)
 
-	for i := range n.nodes {
-		n.upgradeNode(i, newProgram)
-	}
+	n.upgradeAllAtOnce(newProgram)
 	c.wantSame("check at an upgraded node", c.check(newProgram), original)
 	c.wantSame("replay before the raise", replay(), original)
 

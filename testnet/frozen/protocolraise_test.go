@@ -19,42 +19,24 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// The nodes of a released network are upgraded one by one. The protocol version can be raised only
-// after all of them are upgraded. Activating a new rule set takes one signing key before version 5,
-// and two from then on.
+// Both programs publish rules while the nodes are upgraded one by one. A new protocol comes into force
+// only after all nodes are upgraded.
 func TestProgramsCanBeMixedUntilProtocolIsRaised(t *testing.T) {
 	t.Parallel()
-	oldProgram := releases.Before(risk.ProtocolVersion).Program(t)
-	newProgram := releases.CurrentProgram(t)
+	oldProgram, newProgram := upgradePrograms(t)
 	n := startMixedNetwork(t, oldProgram, newProgram)
-	n.makeOneKeyProfile() // the profile "one" signs with a single hub key
-	protocol := n.protocol(newProgram)
-	latestProtocol := int(risk.ProtocolVersion)
-	profile := "hub"
-	if protocol < 5 {
-		profile = "one"
-	}
-	n.wantResult(oldProgram, profile, "", "rules", "publish", n.writeNumberedRuleSet(2), "--activate", "--yes")
-	n.wantResult(newProgram, profile, "", "rules", "publish", n.writeNumberedRuleSet(3), "--activate", "--yes")
-	if protocol < 5 {
-		n.wantResult(newProgram, "one", fmt.Sprintf("this needs protocol 5, but the network uses protocol %d; publish a rule set without the rule", protocol), "rules", "off", "stop-large", "--yes")
-		n.wantResult(newProgram, "one", "use risknet rules activate 2", "rules", "rollback", "2", "--yes")
-	}
+	n.makeOneKeyProfile()
+	n.wantResult(oldProgram, "hub", "", "rules", "publish", n.writeNumberedRuleSet(2), "--activate", "--yes")
+	n.wantResult(newProgram, "hub", "", "rules", "publish", n.writeNumberedRuleSet(3), "--activate", "--yes")
 	n.wantEqualRoots(newProgram)
-	if protocol < 5 { // older protocols do not record the activation time
-		n.wantBrake(newProgram, "idle")
-	} else {
-		n.wantBrake(newProgram, "watching")
-	}
-	if protocol < latestProtocol {
-		n.wantResult(newProgram, "hub", fmt.Sprintf("raise: protocol %d would stop n1", protocol+1), "cluster", "protocol", "--raise", fmt.Sprint(protocol+1), "--yes")
+	n.wantBrake(newProgram, "watching")
+	if releases.Newest().Protocol < risk.ProtocolVersion {
+		n.wantResult(newProgram, "hub", "would stop n1", "cluster", "protocol", "--raise", fmt.Sprint(risk.ProtocolVersion), "--yes")
 	}
 
-	n.upgradeNode(0, newProgram)
-	n.upgradeNode(2, newProgram)
-	for protocol++; protocol <= latestProtocol; protocol++ {
-		n.raiseProtocol(newProgram, protocol)
-	}
+	n.restartNode(0, newProgram)
+	n.restartNode(2, newProgram)
+	n.raiseProtocol(newProgram, int(risk.ProtocolVersion))
 	n.wantResult(newProgram, "one", "a new rule set must be signed with 2 hub keys, but you are using only 1", "rules", "publish", n.writeNumberedRuleSet(4), "--activate", "--yes")
 	n.wantResult(newProgram, "one", "", "rules", "rollback", "2", "--yes")
 	n.wantResult(newProgram, "one", "", "rules", "off", "stop-large", "--yes")
@@ -76,12 +58,9 @@ func (n *mixedNetwork) wantBrake(program, want string) {
 func (n *mixedNetwork) raiseProtocol(program string, protocol int) {
 	n.t.Helper()
 	ctx := await.Context(n.t)
-	for {
+	for n.protocol(program) < protocol {
 		out, err := n.run(program, "hub", "cluster", "protocol", "--raise", fmt.Sprint(protocol), "--yes")
-		if n.protocol(program) == protocol {
-			return
-		}
-		if !loop.Pause(ctx, pollInterval) {
+		if err != nil && !loop.Pause(ctx, pollInterval) {
 			n.t.Fatalf("the protocol was not raised to %d: %v: %s", protocol, err, out)
 		}
 	}

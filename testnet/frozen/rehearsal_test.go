@@ -8,7 +8,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"reflect"
 	"slices"
@@ -20,7 +19,6 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/sys/loop"
 	"github.com/risknet/risknet/internal/testkit/await"
-	"github.com/risknet/risknet/internal/testkit/releases"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/testnet"
 )
@@ -76,14 +74,34 @@ func startRehearsal(t *testing.T, program string) *rehearsal {
 }
 
 func (r *rehearsal) runNode(i int) {
-	r.startProcess(i, exec.Command(r.program, "node", "run", "--config", r.nodes[i].Config))
+	r.startNode(i, r.program)
 	r.asHub("cluster", "wait", "--voters", fmt.Sprint(len(r.nodes)), "--timeout", await.Patience.String())
+}
+
+// replaceNode restarts a node with a program, which also runs the commands that follow.
+func (r *rehearsal) replaceNode(i int, program string) {
+	r.program = program
+	r.stopNode(i)
+	r.runNode(i)
+}
+
+// paidMerchants are paid in turn during the upgrade. Each gets its advice from another kind of data.
+var paidMerchants = []struct {
+	id     string
+	advice ask.Advice
+}{
+	{"0102/unlisted", ask.Allow},
+	{appealedMerchant, ask.StepUp}, // a listing
+	{greyMerchant, ask.StepUp},     // an own rule with a named list
+	{privateMerchant, ask.Deny},    // a private list
+	{freedMerchant, ask.Allow},     // an exception from a listing
 }
 
 // checkTimeout is far above a payment system's, because the test is about lost answers and not about speed.
 const checkTimeout = 30 * time.Second
 
-// startPaying checks 50 payments a second. The function that it returns stops that, and gives the decisions.
+// startPaying checks 50 payments a second, and expects the right advice for each. The function that it
+// returns stops that, and gives the decisions.
 func (r *rehearsal) startPaying() func() []string {
 	payments, err := ask.Open(r.networkPath("profiles", hubAppProfile+".yaml"))
 	r.must(err)
@@ -91,13 +109,17 @@ func (r *rehearsal) startPaying() func() []string {
 	var decisions []string
 	pay := func() {
 		payment := ask.Payment{TransactionID: fmt.Sprint("U-", len(decisions)), Amount: 100, Currency: "CNY"}
-		payment.Subjects = []ask.Subject{ask.Payee("merchant", "0102/"+payment.TransactionID)}
+		merchant := paidMerchants[len(decisions)%len(paidMerchants)]
+		payment.Subjects = []ask.Subject{ask.Payee("merchant", merchant.id)}
 		ctx, cancel := context.WithTimeout(context.Background(), checkTimeout)
 		defer cancel()
 		answer, err := payments.Check(ctx, payment)
 		if err != nil {
 			r.t.Errorf("%s has no answer: %v", payment.TransactionID, err)
 			return
+		}
+		if answer.Advice != merchant.advice {
+			r.t.Errorf("%s to %s: want %s, got %+v", payment.TransactionID, merchant.id, merchant.advice, answer)
 		}
 		decisions = append(decisions, answer.DecisionID)
 	}
@@ -120,15 +142,10 @@ func (r *rehearsal) startPaying() func() []string {
 	}
 }
 
-// The steps are those of docs/operate/upgrade.md.
+// The steps are those of docs/operate/upgrade.md, with a rollback of the node that was upgraded last.
 func TestRehearseTheUpgrade(t *testing.T) {
 	t.Parallel()
-	forEachUpgrade(t, rehearseUpgrade)
-}
-
-func rehearseUpgrade(t *testing.T, from releases.Release) {
-	oldProgram := from.Program(t)
-	newProgram := releases.CurrentProgram(t)
+	oldProgram, newProgram := upgradePrograms(t)
 	r := startRehearsal(t, oldProgram)
 	identifiers := r.listIdentifiers()
 	answers := r.checkFile(oldProgram, hubAppProfile, identifiers)
@@ -138,14 +155,13 @@ func rehearseUpgrade(t *testing.T, from releases.Release) {
 
 	stopPaying := r.startPaying()
 	r.asHub("node", "backup", "before.backup")
-	r.program = newProgram
 	for i := range slices.Backward(r.nodes) {
-		r.stopNode(i)
-		r.runNode(i)
+		r.replaceNode(i, newProgram)
 	}
-	for protocol := r.protocol(newProgram) + 1; protocol <= int(risk.ProtocolVersion); protocol++ {
-		r.raiseProtocol(newProgram, protocol)
-	}
+	r.replaceNode(0, oldProgram)
+	r.asHub("audit", "verify", "--state")
+	r.replaceNode(0, newProgram)
+	r.raiseProtocol(newProgram, int(risk.ProtocolVersion))
 	r.asHub("audit", "verify", "--state")
 	decisions := stopPaying()
 
@@ -161,11 +177,7 @@ func rehearseUpgrade(t *testing.T, from releases.Release) {
 	// An entry gets a new cursor when n1 merges the copy of n2.
 	facts = withoutFields(t, facts, factInbox+" ", "cursor")
 	node.wantFacts(t, withoutRecounts(t, facts))
-	wantedAnswers := answers
-	if from.Protocol < dutiesProtocol {
-		wantedAnswers = node.underProtocol11(t, answers)
-	}
-	node.wantAnswers(t, wantedAnswers)
+	node.wantAnswers(t, answers)
 	for i, answer := range r.checkFile(newProgram, hubAppProfile, identifiers) {
 		if !reflect.DeepEqual(answer, answers[i]) {
 			t.Logf("the changelog must explain why %+v is now %+v", answers[i], answer)
@@ -173,39 +185,4 @@ func rehearseUpgrade(t *testing.T, from releases.Release) {
 	}
 	r.must(nil)
 	t.Logf("%d checks during the upgrade; %d records and %d answers compared", len(decisions), len(facts), len(answers))
-}
-
-// underProtocol11 applies the two changes of protocol 11 that affect the answers of v0.6.0.
-func (n *openedRelease) underProtocol11(t *testing.T, answers []CheckedIdentifier) []CheckedIdentifier {
-	policy, err := n.hub.Policy(t.Context())
-	if err != nil {
-		t.Fatal(err)
-	}
-	answers = slices.Clone(answers)
-	for i := range answers {
-		a := &answers[i]
-		kind, err := risk.ParseKind(a.Kind)
-		switch {
-		case err != nil:
-			t.Fatal(err)
-		case a.Advice == "hold_funds" && !risk.IsOnPayeesSide(kind, risk.RoleOther): // the payer is now verified too
-			if got := n.check(t, a.Kind, a.Text).Settlement; got != a.Advice {
-				t.Errorf("%s %q: the settlement is %q, want %s", a.Kind, a.Text, got, a.Advice)
-			}
-			a.Advice = "step_up"
-		case a.Advice == "observe" && len(a.ReasonListings) > 1: // a weak report no longer displaces a copied list
-			listings, err := n.localClient.Listings(t.Context(), kind, a.Text, 0)
-			if err != nil {
-				t.Fatal(err)
-			}
-			for _, l := range listings {
-				weight := int(policy.Tiers[l.Tier]) * int(policy.Kinds[kind]) / 1000 * int(policy.Copied) / 1000
-				stopsAlone := weight >= int(policy.StepUp) && l.Advice != "observe" && l.Category != risk.CategoryName
-				if l.Origin == risk.OriginCopy.String() && stopsAlone && slices.Contains(a.ReasonListings, l.Id) {
-					a.Advice = "step_up"
-				}
-			}
-		}
-	}
-	return answers
 }

@@ -166,12 +166,23 @@ type openedRelease struct {
 func (r *release) open(t *testing.T, fill func(dir string, cfg config.Config)) *openedRelease {
 	t.Helper()
 	dir := t.TempDir()
+	r.unpackKeys(t, dir)
+	fill(dir, loadNodeConfig(t, dir, "n1"))
+	return openDirectory(t, dir, startClock(r.Now))
+}
+
+// unpackKeys extracts the network's keys, profiles and configuration.
+func (r *release) unpackKeys(t *testing.T, dir string) {
+	t.Helper()
 	unpack(t, r.file(networkFile), dir)
 	renewCertificates(t, dir)
-	cfg := loadNodeConfig(t, dir, "n1")
-	fill(dir, cfg)
-	n := &openedRelease{profiles: filepath.Join(dir, "profiles"), now: startClock(r.Now)}
-	n.serve(t, cfg)
+}
+
+// openDirectory starts the hub's node in a network's directory.
+func openDirectory(t *testing.T, dir string, now func() time.Time) *openedRelease {
+	t.Helper()
+	n := &openedRelease{profiles: filepath.Join(dir, "profiles"), now: now}
+	n.serve(t, loadNodeConfig(t, dir, "n1"))
 	n.hub, n.localClient = n.client(t, "hub"), n.client(t, hubAppProfile)
 	return n
 }

@@ -12,23 +12,14 @@ import (
 
 	"github.com/risknet/risknet/internal/sys/loop"
 	"github.com/risknet/risknet/internal/testkit/await"
-	"github.com/risknet/risknet/internal/testkit/releases"
 )
 
-// member-1 runs the current version, while the hub and member-2 run an earlier release. They
+// member-1 runs the current version, while the hub and member-2 run the newest release. They
 // exchange hold requests and complaints in both directions.
 func TestOldAndNewProgramsExchangeRequests(t *testing.T) {
 	t.Parallel()
-	forEachUpgrade(t, exchangeRequests)
-}
-
-func exchangeRequests(t *testing.T, from releases.Release) {
-	oldProgram := from.Program(t)
-	newProgram := releases.CurrentProgram(t)
+	oldProgram, newProgram := upgradePrograms(t)
 	n := startMixedNetwork(t, oldProgram, newProgram)
-	if protocol := n.protocol(newProgram); protocol < 7 {
-		t.Skipf("the released program creates a network with protocol %d, which is too old for complaints and product permits", protocol)
-	}
 	for profile, program := range map[string]string{"hub": oldProgram, "member-1": newProgram, "member-2": oldProgram} {
 		n.addSealingKey(program, profile)
 	}
@@ -44,7 +35,7 @@ func exchangeRequests(t *testing.T, from releases.Release) {
 	n.wantResult(oldProgram, "hub", "", "permit", "grant", "--product", "app", "--acquirer", "0102", "--until", time.Now().AddDate(1, 0, 0).Format(time.DateOnly))
 	n.awaitOutput("yes", newProgram, "member-1", "permit", "check", "--product", "app", "--subject", "merchant=0102/4711")
 	n.awaitOutput("yes", oldProgram, "member-2", "permit", "check", "--product", "app", "--subject", "merchant=0102/4711")
-	n.upgradeNode(2, newProgram)
+	n.restartNode(2, newProgram)
 	n.awaitOutput("returned at", newProgram, "member-2", "hold", "list", "H-member-2")
 	n.awaitOutput("W-member-1", newProgram, "member-2", "warning", "list", "--received")
 	n.wantEqualRoots(newProgram)

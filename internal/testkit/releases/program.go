@@ -16,17 +16,29 @@ import (
 // machine needs minutes.
 const buildTimeout = 30 * time.Minute
 
-// Program returns the path of the release's program, which it builds from the git history. If
-// RISKNET_RELEASED is set, it returns that path instead.
+// Program returns the path of the release's program, which it builds from the git history.
+// RISKNET_RELEASED can name the newest release's program, which saves that build.
 func (r Release) Program(t *testing.T) string {
 	t.Helper()
-	if program := os.Getenv("RISKNET_RELEASED"); program != "" {
+	if program := os.Getenv("RISKNET_RELEASED"); program != "" && r == Newest() {
 		return program
 	}
 	t.Logf("the release is %s", r.Name)
 	return buildOnce(t, r.Name, func(program string) *exec.Cmd {
 		return exec.Command(".ci/build-release", r.Commit, program)
 	})
+}
+
+// Source extracts the release's files from the git history, and returns their directory.
+func (r Release) Source(t *testing.T) string {
+	t.Helper()
+	dir := t.TempDir()
+	extract := exec.Command("bash", "-o", "pipefail", "-c", `git archive "$1" | tar -x -C "$2"`, "extract", r.Commit, dir)
+	extract.Dir = findModuleRoot(t)
+	if out, err := extract.CombinedOutput(); err != nil {
+		t.Fatalf("extract %s: %v\n%s\nA release needs the whole git history.", r.Name, err, out)
+	}
+	return dir
 }
 
 // CurrentProgram returns the path of the program that it builds from the working tree.
@@ -58,7 +70,7 @@ func buildOnce(t *testing.T, name string, newBuild func(program string) *exec.Cm
 	build.Dir = findModuleRoot(t)
 	out, err := build.CombinedOutput()
 	if err != nil {
-		t.Fatalf("build %s: %v\n%s\nA release needs the whole git history, or its program in RISKNET_RELEASED.", name, err, out)
+		t.Fatalf("build %s: %v\n%s\nA release needs the whole git history.", name, err, out)
 	}
 	if len(out) > 0 {
 		t.Logf("%s", out)

@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// Release is a version whose programs and data must keep working.
+// Release is a version whose stored data must open. Only the newest one may run beside current nodes.
 type Release struct {
 	Name   string
 	Commit string

@@ -16,7 +16,11 @@ program=$OLDER systemctl restart risknet@n3
 risknet cluster wait --voters 3
 page operate/upgrade#upgrade-the-nodes 2 n2=n3
 
-page operate/upgrade#raise-the-protocol-version 1
+if risknet cluster protocol -o json | jq -e ".protocol < $PROTOCOL"; then
+  page operate/upgrade#raise-the-protocol-version 1
+else
+  skip operate/upgrade#raise-the-protocol-version 1 # TestRaiseReleasedData runs the command on older networks
+fi
 risknet cluster protocol -o json | jq -e ".protocol == $PROTOCOL"
 report member-1 203.0.113.7 203.0.113.8
 listed member-2 203.0.113.7

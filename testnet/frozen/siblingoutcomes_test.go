@@ -4,35 +4,19 @@ package main
 
 import (
 	"fmt"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/risknet/risknet/internal/testkit/await"
-	"github.com/risknet/risknet/internal/testkit/releases"
 )
 
-// The summaries of a v0.5.0 sibling omit the authorization results that separate the attempts of an order.
-func TestOutcomesReachOnePaymentAtAnOlderSibling(t *testing.T) {
+func TestOutcomesReachOnePaymentAtAReleasedSibling(t *testing.T) {
 	t.Parallel()
-	for _, release := range []string{"v0.5.0", "v0.6.0"} {
-		t.Run(release, func(t *testing.T) { testOutcomesBeside(t, release) })
-	}
-}
-
-func testOutcomesBeside(t *testing.T, release string) {
-	t.Helper()
-	const upgraded, old = 1, 2
-	oldProgram, newProgram := releases.Named(release).Program(t), releases.CurrentProgram(t)
-	n := startReleasedNetwork(t, oldProgram, "--institutions", "hub,member-1,member-1")
-	rules := fmt.Sprintf("utc_offset: \"%+03d:00\"\n%s", 12-time.Now().UTC().Hour(), dailyLimit)
-	if err := os.WriteFile(filepath.Join(n.dir, "own.yaml"), []byte(rules), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	n.wantResult(oldProgram, "member-1", "", "rules", "publish", "--here", "own.yaml", "--no-trial", "--yes")
-	n.upgradeNode(upgraded, newProgram)
+	oldProgram, newProgram := upgradePrograms(t)
+	n := startSiblings(t, oldProgram)
+	n.publishDailyLimit(oldProgram)
+	n.restartNode(upgraded, newProgram)
 
 	checkAt := func(node int, id, amount string) []string {
 		return []string{
@@ -85,7 +69,6 @@ func testOutcomesBeside(t *testing.T, release string) {
 	report("retry", "approved", "declined")
 	wantLeft("50000")
 
-	// The older node frees an approved payment, and the upgraded one restores it there.
 	pay(upgraded, "double-click", "10000", firstCard)
 	pay(old, "double-click", "10000", firstCard)
 	report("double-click", "approved", "declined")
@@ -96,11 +79,10 @@ func testOutcomesBeside(t *testing.T, release string) {
 	wantLeft("0")
 }
 
-func TestFindingsWorkBesideASiblingOfV060(t *testing.T) {
+func TestFindingsWorkBesideAReleasedSibling(t *testing.T) {
 	t.Parallel()
-	const upgraded, old = 1, 2
-	oldProgram, newProgram := releases.Named("v0.6.0").Program(t), releases.CurrentProgram(t)
-	n := startReleasedNetwork(t, oldProgram, "--institutions", "hub,member-1,member-1")
+	oldProgram, newProgram := upgradePrograms(t)
+	n := startSiblings(t, oldProgram)
 	runAt := func(node int, command, want string) {
 		t.Helper()
 		await.Condition(t, command+" prints "+want, func() bool {
@@ -111,7 +93,7 @@ func TestFindingsWorkBesideASiblingOfV060(t *testing.T) {
 	const parties = " --subject payer.phone=13906030001 --subject payee.merchant=0102/7103"
 	runAt(upgraded, "check --transaction-id before"+parties, "")
 	runAt(old, "decision outcome confirmed_fraud --transaction before", "")
-	n.upgradeNode(upgraded, newProgram)
+	n.restartNode(upgraded, newProgram)
 
 	date := time.Now().AddDate(0, 0, -60).Format(time.DateOnly)
 	runAt(upgraded, "decision outcome confirmed_fraud --transaction late --transaction-date "+date+parties, "")
