@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
@@ -44,7 +45,9 @@ func (n *openedRelease) reportWatchedAgent(t *testing.T) {
 	await.Condition(t, "the inbox has a task about the watched company", func() bool {
 		hasTask := false
 		err := n.localClient.Inbox(t.Context(), 0, nil, func(entry *apiv1.InboxEntry) error {
-			hasTask = hasTask || entry.What == "subject_listed" && entry.Kind == "company"
+			if strings.HasPrefix(entry.Id, "subject-company-") {
+				hasTask = entry.What == "subject_listed" && entry.Kind == "agent" // the kind leads to the listing
+			}
 			return nil
 		})
 		return err == nil && hasTask

@@ -67,10 +67,8 @@ func TestOpenReleasedData(t *testing.T) {
 			n.wantAnswers(t, r.answers)
 			n.verifyLedger(t)
 			// The remaining steps change the data.
-			n.provokeAlerts(t, r)
 			if r.hasProtocol8Data() {
 				n.wantKnownPayers(t)
-				n.undoImport(t, r)
 			}
 			if r.hasOwnData() {
 				n.continueCounting(t)
@@ -93,6 +91,11 @@ func TestOpenReleasedData(t *testing.T) {
 			if r.hasEveryCounter() {
 				n.continueMonthlyLimit(t)
 				n.reportWatchedAgent(t)
+			}
+			n.makeWritable(t)
+			n.provokeAlerts(t, r)
+			if r.hasProtocol8Data() {
+				n.undoImport(t, r)
 			}
 		})
 		if i < len(releases)-tier.Count(1, len(releases)) {
@@ -158,6 +161,7 @@ func TestOpenReleasedData(t *testing.T) {
 				t.Parallel()
 				n := r.open(t, r.restoreFolder(t))
 				n.wantRestoredFacts(t, r)
+				n.makeWritable(t)
 				n.provokeAlerts(t, r)
 			})
 		}
@@ -434,6 +438,19 @@ func (n *openedRelease) verifyLedger(t *testing.T) {
 	}
 	if _, err := audit.Prove(t.Context(), log, nil, checkpoint); err != nil {
 		t.Errorf("the ledger is not consistent with the auditor's saved checkpoint: %v", err)
+	}
+}
+
+// makeWritable raises the protocol if it is too old for reports. That can change the advice.
+func (n *openedRelease) makeWritable(t *testing.T) {
+	t.Helper()
+	ctx := await.Context(t)
+	network, err := n.hub.Network(ctx)
+	if err == nil && network.Protocol < client.OldestWritableProtocol {
+		_, err = client.RaiseProtocol(ctx, n.hub, n.author(t), client.OldestWritableProtocol)
+	}
+	if err != nil {
+		t.Fatal(err)
 	}
 }
 

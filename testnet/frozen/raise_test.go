@@ -11,14 +11,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/internal/testkit/await"
 	"github.com/risknet/risknet/internal/testkit/releases"
 	"github.com/risknet/risknet/risk"
 )
-
-// firstWritableProtocol is the oldest protocol in which the current program reports.
-const firstWritableProtocol = 12
 
 // The data of each release gives its recorded answers, reaches the newest protocol with one command,
 // takes an import, and replays to the node's root.
@@ -81,7 +79,7 @@ func (n *openedRelease) raiseAndImport(t *testing.T, commands *fixtureBuilder, p
 	t.Helper()
 	const device = "reported-after-the-raise"
 	importArgs := []string{"list", "import", "--kind", "device", "--yes", "-"}
-	if protocol < firstWritableProtocol {
+	if protocol < client.OldestWritableProtocol {
 		_, err := commands.tryRun("hub", device+"\n", importArgs...)
 		if err == nil || !strings.Contains(err.Error(), "cluster protocol --raise") {
 			t.Fatalf("an import at protocol %d must be refused with the command for the raise, but got: %v", protocol, err)
