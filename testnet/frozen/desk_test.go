@@ -139,7 +139,8 @@ func (d *openedDesk) startNodes() {
 		d.network.addresses.Store(actual, actual)
 		return true
 	})
-	d.network.localClient = d.network.client(d.t, "member-1")
+	d.network.hub, d.network.localClient = d.network.client(d.t, "hub"), d.network.client(d.t, "member-1")
+	d.network.makeWritable(d.t)
 }
 
 func (d *openedDesk) listen() net.Listener {

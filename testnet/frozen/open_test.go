@@ -452,6 +452,10 @@ func (n *openedRelease) makeWritable(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	await.Condition(t, "the local node has the protocol", func() bool {
+		network, err := n.localClient.Network(ctx)
+		return err == nil && network.Protocol >= client.OldestWritableProtocol
+	})
 }
 
 // provokeAlerts blacklists or clears identifiers that the released program saw in payments, and

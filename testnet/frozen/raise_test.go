@@ -47,7 +47,7 @@ func TestRaiseReleasedData(t *testing.T) {
 }
 
 // openForCommands starts the node with the clock by which the program signs. If this machine's date is
-// before the recording, both clocks run ahead.
+// before the recording, both clocks run ahead. The node then waits a minute for another node to confirm the time.
 func openForCommands(t *testing.T, commands *fixtureBuilder, r *release) *openedRelease {
 	t.Helper()
 	recordingEnd := time.UnixMilli(r.Now).Add(time.Hour) // includes the time for which the test has run the node
