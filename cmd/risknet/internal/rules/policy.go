@@ -67,8 +67,7 @@ someone else has changed the policy in the meantime, the command fails instead o
 change. It also fails if FILE changes no setting.
 
 Before it asks for confirmation, the command shows the changes, and how they would have affected the
-payments of the last 24 hours. To undo the change, use "risknet policy rollback", which requires
-network protocol 8 or later.`,
+payments of the last 24 hours. To undo the change, use "risknet policy rollback".`,
 		Example: "  risknet policy show > policy.yaml\n  risknet --profile hub.yaml policy set policy.yaml",
 		Args:    cobra.ExactArgs(1),
 	}
@@ -147,10 +146,6 @@ func printPolicyChanges(cmd *cobra.Command, active, next *risk.Policy) {
 	}
 }
 
-// firstProtocolWithPolicyRollback is the first protocol version in which the network retains its
-// previous policy.
-const firstProtocolWithPolicyRollback = 8
-
 type policyRollbackJSON struct {
 	Version           uint32 `json:"version"`
 	RolledBackVersion uint32 `json:"taken_back"`
@@ -178,11 +173,6 @@ and "size" is the number of ledger entries after the change.`,
 	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return cli.WithAuthor(cmd, func(c *client.Client, signer *client.Author) error {
-			err := cli.RequireProtocol(cmd, c, firstProtocolWithPolicyRollback,
-				"restore the earlier settings with risknet policy set")
-			if err != nil {
-				return err
-			}
 			active, previous, err := c.Policies(cmd.Context())
 			if err != nil {
 				return err
@@ -219,7 +209,7 @@ func validateRollback(active *risk.Policy, previous *risk.FormerPolicy, from uin
 	case active.Version == 0:
 		return problem.Errorf("policy: the built-in policy 0 is in force, so there is no earlier policy to roll back to")
 	case previous == nil:
-		return problem.Errorf("policy: the predecessor of policy %d is not available: either policy %d was set before protocol 8, or this node runs an older version of risknet; restore the earlier settings with risknet policy set",
+		return problem.Errorf("policy: the predecessor of policy %d is not available, because policy %d was set before protocol 8; restore the earlier settings with risknet policy set",
 			active.Version, active.Version)
 	case !hasFromFlag && bytes.Equal(active.Encode(), risk.InitialPolicy().Encode()):
 		return problem.Errorf("policy: policy 1 has the recommended settings for a new network; nothing was done. To restore the built-in policy 0, run: risknet policy rollback --from 1")
