@@ -17,7 +17,7 @@ func TestAuditRefusesAForgedLedger(t *testing.T) {
 	wantBadLeaf := func(name string, o Options, want uint64) {
 		t.Helper()
 		o.Dir = t.TempDir()
-		replica, _, err := Verify(t.Context(), l.log(), o)
+		replica, _, err := verifyLedger(t.Context(), l.log(), o)
 		if bad, ok := errors.AsType[*BadLeaf](err); !ok || bad.Leaf != want {
 			t.Errorf("%s: got %v, want an error about leaf %d", name, err, want)
 		}

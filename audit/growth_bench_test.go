@@ -23,7 +23,7 @@ func BenchmarkGrowth(b *testing.B) {
 			_ = os.WriteFile("/proc/self/clear_refs", []byte("5"), 0) // reset the peak memory
 			verify := func() time.Duration {
 				start := time.Now()
-				r, _, err := Verify(b.Context(), log, Options{Network: l.id, Keep: keepDir}) // saves its state in keepDir
+				r, _, err := verifyLedger(b.Context(), log, Options{Network: l.id, Keep: keepDir}) // saves its state in keepDir
 				l.must(err)
 				l.must(r.Close())
 				return time.Since(start)

@@ -18,7 +18,7 @@ import (
 func (l *testLedger) verifyOnce(o Options) (*Report, error) {
 	l.t.Helper()
 	o.Network = l.id
-	r, report, err := Verify(l.t.Context(), l.log(), o)
+	r, report, err := verifyLedger(l.t.Context(), l.log(), o)
 	if err == nil {
 		err = r.Close()
 	}
@@ -57,7 +57,7 @@ func TestInterruptedAuditContinues(t *testing.T) {
 	l.reportMany(900, 1)
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
-	_, _, err := Verify(ctx, l.log(), Options{Network: l.id, Keep: keepDir, Progress: func(done, _ uint64) {
+	_, _, err := verifyLedger(ctx, l.log(), Options{Network: l.id, Keep: keepDir, Progress: func(done, _ uint64) {
 		if done >= 512 {
 			stop()
 		}
@@ -143,7 +143,7 @@ func TestAuditDetectsTamperedState(t *testing.T) {
 
 func TestTwoAuditsCannotShareDirectory(t *testing.T) {
 	l, keepDir := newTestLedger(t), t.TempDir()
-	r, _, err := Verify(t.Context(), l.log(), Options{Keep: keepDir})
+	r, _, err := verifyLedger(t.Context(), l.log(), Options{Keep: keepDir})
 	l.must(err)
 	if _, err := l.verifyOnce(Options{Keep: keepDir}); err == nil || !strings.Contains(err.Error(), "in use by another audit") {
 		t.Errorf("second audit: got %v, want an error that the directory is in use", err)

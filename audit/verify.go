@@ -40,18 +40,9 @@ type Cosigner struct {
 	Time        time.Time
 }
 
-// Verify reads and verifies the whole ledger of a node: the checkpoint's signatures, every leaf
-// with its signatures, refusal, outcomes and state digest, every tile, and the root. An invalid leaf
+// VerifyAt reads and verifies the first size leaves of a node's ledger: the checkpoint's signatures, every
+// leaf with its signatures, refusal, outcomes and state digest, every tile, and the root. An invalid leaf
 // or tile is reported as a [*BadLeaf] or [*BadTile]. On success, the caller must close the replica.
-func Verify(ctx context.Context, log *Log, o Options) (*Replica, *Report, error) {
-	signed, err := log.Checkpoint(ctx)
-	if err != nil {
-		return nil, nil, err
-	}
-	return VerifyAt(ctx, log, signed, signed.Size, o)
-}
-
-// VerifyAt is like [Verify], but uses the given checkpoint and stops after size leaves.
 func VerifyAt(ctx context.Context, log *Log, signed *SignedCheckpoint, size uint64, o Options) (*Replica, *Report, error) {
 	if size == 0 || size > signed.Size {
 		return nil, nil, problem.Errorf("size: %d is out of range for this checkpoint; specify a value from 1 to %d", size, signed.Size)

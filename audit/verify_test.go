@@ -37,7 +37,7 @@ func auditNetwork(t *testing.T, nodes, listings int) {
 
 func (network *testNetwork) testHonestLedgerPasses(t *testing.T) {
 	for _, withBodies := range []bool{false, true} {
-		replica, report, err := Verify(network.ctx, network.log(), network.options(withBodies))
+		replica, report, err := verifyLedger(network.ctx, network.log(), network.options(withBodies))
 		if err != nil {
 			t.Fatalf("audit with Bodies=%v: %v", withBodies, err)
 		}
@@ -62,7 +62,7 @@ func (network *testNetwork) testHonestLedgerPasses(t *testing.T) {
 	}
 	o := network.options(false)
 	o.Network[0]++
-	if _, _, err := Verify(network.ctx, network.log(), o); err == nil {
+	if _, _, err := verifyLedger(network.ctx, network.log(), o); err == nil {
 		t.Error("the audit passed with a wrong network id")
 	}
 }
@@ -129,7 +129,7 @@ func (network *testNetwork) testChangedInTransit(t *testing.T) {
 		}, "open checkpoint"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			_, _, err := Verify(network.ctx, network.rewritingLog(c.edit), network.options(false))
+			_, _, err := verifyLedger(network.ctx, network.rewritingLog(c.edit), network.options(false))
 			if err == nil || !strings.Contains(err.Error(), c.want) {
 				t.Errorf("got error %v, want %q", err, c.want)
 			}
@@ -160,7 +160,7 @@ func (network *testNetwork) testChangedAndSigned(t *testing.T) {
 			network.must(err)
 			c.change(leaf)
 			leaves[15] = leaf.Encode()
-			_, _, err = Verify(network.ctx, network.forgedLog(0, leaves), network.options(false))
+			_, _, err = verifyLedger(network.ctx, network.forgedLog(0, leaves), network.options(false))
 			bad, ok := errors.AsType[*BadLeaf](err)
 			if !ok || bad.Leaf != 15 || !strings.Contains(bad.Reason, c.want) {
 				t.Errorf("got error %v, want %q for leaf 15", err, c.want)
@@ -223,7 +223,7 @@ func (network *testNetwork) testChangedRecord(t *testing.T) {
 	key := corruptListingRecord(t, filepath.Join(last.Dir, "data", "state"))
 	network.must(network.net.Start(last.Name))
 	network.must(network.net.AwaitReady(network.ctx, last.Name))
-	replica, _, err := Verify(network.ctx, network.log(), network.options(false))
+	replica, _, err := verifyLedger(network.ctx, network.log(), network.options(false))
 	network.must(err)
 	defer replica.Close()
 	states, err := replica.States(network.ctx, network.tls)

@@ -277,3 +277,11 @@ func (network *testNetwork) verifierOf(node int) ledger.Verifier {
 func nodeKey(dir string) (ed25519.PrivateKey, error) {
 	return identity.LoadSigningKey(filepath.Join(dir, "log.key"))
 }
+
+func verifyLedger(ctx context.Context, log *Log, o Options) (*Replica, *Report, error) {
+	signed, err := log.Checkpoint(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	return VerifyAt(ctx, log, signed, signed.Size, o)
+}

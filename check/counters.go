@@ -41,8 +41,7 @@ type Stats struct {
 	Recent int // changes since the last build
 	Bytes  int // memory of the filter
 
-	Seen     int    // subjects with counts of payments
-	Unlearnt uint64 // always 0; see VelocityCounters.UncountedPayments
+	Seen int // subjects with counts of payments
 }
 
 // Stats returns counters and sizes for metrics.
@@ -63,7 +62,7 @@ func (c *Checker) Stats() Stats {
 		}
 	}
 	if d := c.config.Dynamics; d != nil {
-		s.Seen, s.Unlearnt = d.Subjects(), d.UncountedPayments()
+		s.Seen = d.Subjects()
 	}
 	return s
 }

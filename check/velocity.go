@@ -70,10 +70,6 @@ func NewVelocityCounters(subjects, payments int, bytes int64) *VelocityCounters 
 // VelocityCounters returns the checker's payment counters, or nil if it has none.
 func (c *Checker) VelocityCounters() *VelocityCounters { return c.config.Dynamics }
 
-// UncountedPayments returns 0. Earlier releases skipped a payment while another check was counting one
-// of the same subject.
-func (d *VelocityCounters) UncountedPayments() uint64 { return 0 }
-
 // Subjects returns about the number of subjects with counts.
 func (d *VelocityCounters) Subjects() int { return d.store.Subjects() }
 

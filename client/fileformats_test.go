@@ -47,7 +47,7 @@ func readCells(t *testing.T, text string, o client.RowOptions) (rows []map[strin
 	for {
 		row, err := reader.Next()
 		if errors.Is(err, io.EOF) {
-			return rows, reader.DescribeLayout()
+			return rows, reader.LayoutText().String()
 		}
 		if err != nil || row.Fault != "" {
 			t.Errorf("line %d: %v %s", row.Line, err, row.Fault)
@@ -108,7 +108,7 @@ func TestListIsReadInEachFormat(t *testing.T) {
 	}
 }
 
-func TestDescribeLayout(t *testing.T) {
+func TestLayoutText(t *testing.T) {
 	text, err := simplifiedchinese.GB18030.NewEncoder().String("名单\n\n手机号;备注\n13800138000;甲\n")
 	if err != nil {
 		t.Fatal(err)

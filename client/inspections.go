@@ -1,10 +1,8 @@
 package client
 
 import (
-	"bytes"
 	"cmp"
 	"context"
-	"encoding/json"
 	"fmt"
 	"io"
 	"regexp"
@@ -78,9 +76,6 @@ var inspectionColumns = []listfile.Field{
 	{Name: "merchant", Required: true}, {Name: "result", Required: true}, {Name: "next"}, {Name: "note"}, {Name: "note_zh"},
 	{Name: "time", Titles: "巡检日期 巡检时间 检查日期 检查时间 本次巡检日期 日期 inspected inspected_on inspection_date inspection_time date"},
 }
-
-// InspectionFields returns the names of the columns that a file of inspections may have.
-func InspectionFields() []string { return RowOptions{}.WithFields(inspectionColumns).Fields }
 
 var inspectionFields = func() map[string]func(*Report, string) error {
 	fields := map[string]func(*Report, string) error{
@@ -238,16 +233,6 @@ func (m *passedMerchantExporter) Export(ctx context.Context, ended bool, visit f
 		}
 	}
 	return nil
-}
-
-// InspectionRows returns a reader for a few inspections, as if they came from a file.
-func InspectionRows(list []Inspection) (*RowReader, error) {
-	var rows bytes.Buffer
-	for _, entry := range list {
-		record, _ := json.Marshal(entry) // cannot fail for a struct of strings
-		rows.Write(append(record, '\n'))
-	}
-	return OpenInspections(&rows, RowOptions{Format: FormatNDJSON})
 }
 
 // RefuseInspectionFile returns an error if a file's unused column titles suggest that it contains

@@ -232,19 +232,6 @@ func (c *Client) WaitingPermits(ctx context.Context, handledIDs ...string) (list
 	return list, err
 }
 
-// ChangePermits atomically applies the hub's decisions to grant, refuse or revoke permits, and then
-// removes the corresponding requests. After a crash between the two steps, the requests appear
-// pending until the hub decides them again.
-func ChangePermits(
-	ctx context.Context, c *Client, sender Sender, changes ...risk.PermitChange,
-) (*apiv1.Receipt, error) {
-	receipt, err := sender.Do(ctx, &risk.Permits{Changes: changes}, nil, nil)
-	if err != nil {
-		return receipt, err
-	}
-	return receipt, c.DropAnswered(ctx, changes)
-}
-
 // DropAnswered removes the pending permit requests that the given changes have decided.
 func (c *Client) DropAnswered(ctx context.Context, changes []risk.PermitChange) error {
 	waiting, err := c.WaitingPermits(ctx)

@@ -39,7 +39,7 @@ type Question struct {
 	// count at the node's time, and so do all checks before protocol 9.
 	IsPast bool
 	// IsLookUp marks a question that is no payment. It counts nothing, raises no alert, and is found only by the
-	// id of its answer. Nodes up to v0.4.0 refuse it.
+	// id of its answer.
 	IsLookUp bool
 	// Amounts is the unit in which Set and SetLenient read amounts.
 	Amounts  AmountUnit
@@ -308,7 +308,7 @@ func (c *Client) Check(ctx context.Context, q *Question) (*apiv1.CheckResponse, 
 				q.addReasonsForDummyValues(answer)
 				q.addReasonsForUnknownCodes(keys, answer)
 			}
-			return answer, q.explainRefusal(rewordRefusedRefund(rewordRefusedLookUp(err)))
+			return answer, q.explainRefusal(err)
 		}
 		if keys, err = c.FreshKeyring(ctx); err != nil {
 			return nil, err

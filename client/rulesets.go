@@ -125,35 +125,6 @@ func activeSetChangedError(activeVersion, baseVersion uint32) error {
 		activeVersion, baseVersion)
 }
 
-// RollbackRules reactivates the previous rule set. It returns the version that was deactivated.
-func (c *Client) RollbackRules(ctx context.Context, author *Author) (from uint32, err error) {
-	sets, err := c.RuleSets(ctx)
-	if err != nil {
-		return 0, err
-	}
-	if sets.Active == 0 {
-		return 0, problem.Errorf("rules: no rule set is active; publish and activate one")
-	}
-	_, err = author.Do(ctx, &risk.RollbackRules{From: sets.Active}, nil, nil)
-	return sets.Active, err
-}
-
-// RestoreRules replaces the active rule set with an earlier version. It requires protocol 5 and a
-// signature from one of the hub's keys.
-func RestoreRules(ctx context.Context, author *Author, from, to uint32) (*apiv1.Receipt, error) {
-	return author.Do(ctx, &risk.RestoreRules{From: from, To: to}, nil, nil)
-}
-
-// TurnRuleOff makes every node skip one rule of the active rule set for up to 24 hours. A zero
-// duration turns the rule back on. If only one hub key signs the command, the network may shorten
-// the duration, because one key can turn a rule off for only one day a week. [Client.RuleSets]
-// shows the result. TurnRuleOff requires protocol 5.
-func TurnRuleOff(
-	ctx context.Context, author *Author, version uint32, rule string, duration time.Duration,
-) (*apiv1.Receipt, error) {
-	return author.Do(ctx, &risk.SwitchRule{Version: version, Rule: rule, Millis: duration.Milliseconds()}, nil, nil)
-}
-
 // Brake returns the state of the node's brake, a circuit breaker that monitors each new rule set
 // for a day. If a new rule stops too many payments, the node falls back to the previous version of
 // that rule.

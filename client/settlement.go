@@ -559,10 +559,7 @@ func (n *WalletNamer) Rename(list []figures.Figure) []figures.Figure {
 	})
 }
 
-// Warning describes the names that Rename did not recognise, or returns "".
-func (n *WalletNamer) Warning() string { return n.WarningText().String() }
-
-// WarningText is like [WalletNamer.Warning], but its text can also be shown in Chinese.
+// WarningText describes the names that Rename did not recognise. It is empty if there are none.
 func (n *WalletNamer) WarningText() i18n.Text {
 	const maxShown = 10
 	names := slices.Sorted(maps.Keys(n.unknown))

@@ -60,7 +60,7 @@ func TestWalletNamer(t *testing.T) {
 				t.Errorf("%s: got %s, want %s", c.name, got, c.want)
 			}
 		}
-		if warning := namer.Warning(); !strings.Contains(warning, c.warning) || (warning == "") != (c.warning == "") {
+		if warning := namer.WarningText().String(); !strings.Contains(warning, c.warning) || (warning == "") != (c.warning == "") {
 			t.Errorf("%s: the warning is %q, want %q", c.name, warning, c.warning)
 		}
 	}

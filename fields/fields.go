@@ -135,7 +135,7 @@ func plainValue[M, V any](get func(M) V) func(M) Value {
 }
 
 // bilingualValue returns a Field.Value for text that exists in both languages. It falls back to
-// English, because older nodes send no Chinese.
+// English, because older records have no Chinese.
 func bilingualValue[M any](english, chinese func(M) string) func(M) Value {
 	return func(m M) Value { return Value{english(m), explain.Textf(english(m), cmp.Or(chinese(m), english(m)))} }
 }

@@ -320,6 +320,10 @@ func (c *checkpoints) earlierCosignatures(head *signedHead) (lines map[risk.ID]c
 // to learn why the data is untrusted.
 const divergedMarker = "it has diverged, signs nothing more"
 
+// hasDiverged reports whether the data is untrusted because the node has diverged. The file that
+// markUntrusted writes is only a text in all releases, and another release may have written it.
+func (e *untrustedError) hasDiverged() bool { return strings.Contains(e.reason, divergedMarker) }
+
 // markDiverged stops this node from signing. Its answers to checks are stale until it restarts. It is
 // then rebuilt, unless its peers are missing some of its data.
 func (c *checkpoints) markDiverged(reason error) {

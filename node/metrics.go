@@ -149,7 +149,7 @@ func (m *metrics) registerVelocity(view *check.Checker) {
 	m.gauge("risknet_dynamics_subjects", "Approximate number of subjects with payments in this node's velocity counters.",
 		func() float64 { return float64(view.Stats().Seen) }) // subjects in the counters
 	m.gauge("risknet_dynamics_lost_total", "Always 0, because one payment never causes the velocity counters to skip another.",
-		func() float64 { return float64(view.Stats().Unlearnt) }) // uncounted payments
+		func() float64 { return 0 }) // every payment is counted, but dashboards name this metric
 	m.gauge("risknet_dynamics_reach_seconds", "Approximate time for which the velocity counters keep a subject after its last payment. Until dynamics.bytes is used up, the value is the time since counting began.",
 		func() float64 { return view.VelocityRetention().Seconds() })
 }

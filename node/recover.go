@@ -147,6 +147,12 @@ func askAllNodes(ctx context.Context, cfg *config.Config, creds *identity.Creden
 	return asked, nil
 }
 
+// RecoverOptions specifies what to do if another node proves that it has more data.
+type RecoverOptions struct {
+	FetchFrom  string // the name of the node from which to copy the state
+	AcceptLoss bool   // continue without that data
+}
+
 // Recover makes this node the only voter of its network. The node must be stopped. Use Recover when
 // a majority of the voters is permanently lost. All entries in this node's log are treated as
 // committed, and data that existed only on the lost nodes is gone. If the lost majority returns, it
@@ -155,19 +161,8 @@ func askAllNodes(ctx context.Context, cfg *config.Config, creds *identity.Creden
 // A damaged log is moved aside. A damaged state is rebuilt if the log is complete.
 //
 // To avoid creating two networks, Recover fails if a peer is still in contact with a majority. It
-// also fails if a peer proves that it has more data; see [RecoverWith].
-func Recover(ctx context.Context, cfg config.Config, log *slog.Logger) (RecoverInfo, error) {
-	return RecoverWith(ctx, cfg, RecoverOptions{}, log)
-}
-
-// RecoverOptions specifies what to do if another node proves that it has more data.
-type RecoverOptions struct {
-	FetchFrom  string // the name of the node from which to copy the state
-	AcceptLoss bool   // continue without that data
-}
-
-// RecoverWith is like Recover, but o specifies what to do if a peer has more data.
-func RecoverWith(ctx context.Context, cfg config.Config, o RecoverOptions, log *slog.Logger) (RecoverInfo, error) {
+// also fails if a peer proves that it has more data, unless o says what to do then.
+func Recover(ctx context.Context, cfg config.Config, o RecoverOptions, log *slog.Logger) (RecoverInfo, error) {
 	lock, err := lockData(cfg.Data)
 	if err != nil {
 		return RecoverInfo{}, err

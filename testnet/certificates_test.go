@@ -102,7 +102,7 @@ func TestRemovedNodeCannotRecoverNetwork(t *testing.T) {
 	_, err = n.author(hubName).Do(n.ctx, &risk.RemoveNode{Node: planned.ID}, nil, nil)
 	n.must(err)
 	n.awaitNodeSize("n2", n.Node("n1").Head().Size)
-	info, err := node.Recover(n.ctx, cfg, slog.New(slog.DiscardHandler))
+	info, err := node.Recover(n.ctx, cfg, node.RecoverOptions{}, slog.New(slog.DiscardHandler))
 	if err == nil || !strings.Contains(err.Error(), "this node has left") || info.Asked.Refused != 2 {
 		t.Errorf("asked %+v, %v", info.Asked, err)
 	}

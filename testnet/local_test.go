@@ -344,7 +344,7 @@ func TestRuleSetIsActivatedAndRestoredOnAllNodes(t *testing.T) {
 			t.Errorf("%s uses rule set %d, want %d", name, answer.RulesVersion, version)
 		}
 	}
-	if _, err := c.RollbackRules(n.ctx, author); err != nil {
+	if _, err := author.Do(n.ctx, &risk.RollbackRules{From: version}, nil, nil); err != nil {
 		t.Fatal(err)
 	}
 	n.awaitEqualRoots()

@@ -65,7 +65,7 @@ func (n *network) wantStartToAdviseRecovery(name string) {
 
 func (n *network) recoverAndStart(name string) {
 	n.t.Helper()
-	_, err := node.Recover(n.ctx, n.loadConfig(name), n.Log)
+	_, err := node.Recover(n.ctx, n.loadConfig(name), node.RecoverOptions{}, n.Log)
 	n.must(err)
 	n.startAndAwaitReady(name)
 }
@@ -123,7 +123,7 @@ func TestLogIsNotReplayedIfDivergedOrRolledBack(t *testing.T) {
 			prepare(n)
 			n.overwrite("n1", manifestPattern)
 			n.wantStartToAdviseRecovery("n1")
-			if _, err := node.Recover(n.ctx, n.loadConfig("n1"), n.Log); err == nil || !strings.Contains(err.Error(), "risknet node restore") {
+			if _, err := node.Recover(n.ctx, n.loadConfig("n1"), node.RecoverOptions{}, n.Log); err == nil || !strings.Contains(err.Error(), "risknet node restore") {
 				t.Errorf("the recovery ends with %v, want the advice to restore a backup", err)
 			}
 			if moved, _ := filepath.Glob(filepath.Join(n.dir("n1"), "data", "aside-*")); len(moved) > 0 {
@@ -173,10 +173,10 @@ func TestRecoveryWithoutLogRefusesAnOldState(t *testing.T) {
 	n.remove("n1", "data/state")
 	n.copyPath(older, state)
 	n.overwrite("n1", "data/raft/mark")
-	if _, err := node.Recover(n.ctx, n.loadConfig("n1"), n.Log); err == nil || !strings.Contains(err.Error(), "--without-it") {
+	if _, err := node.Recover(n.ctx, n.loadConfig("n1"), node.RecoverOptions{}, n.Log); err == nil || !strings.Contains(err.Error(), "--without-it") {
 		t.Fatalf("the recovery ends with %v, want a refusal", err)
 	}
-	_, err := node.RecoverWith(n.ctx, n.loadConfig("n1"), node.RecoverOptions{AcceptLoss: true}, n.Log)
+	_, err := node.Recover(n.ctx, n.loadConfig("n1"), node.RecoverOptions{AcceptLoss: true}, n.Log)
 	n.must(err)
 }
 

@@ -306,7 +306,7 @@ func TestWrongDataStopsPayments(t *testing.T) {
 			o.must(o.Kill("n1"))
 			o.must(os.RemoveAll(o.dir("n1")))
 			o.copyPath(older, o.dir("n1"))
-			_, err := node.Recover(o.ctx, o.loadConfig("n1"), discard)
+			_, err := node.Recover(o.ctx, o.loadConfig("n1"), node.RecoverOptions{}, discard)
 			o.must(err)
 			o.must(o.Start("n2"))
 			o.must(o.Start("n1"))
@@ -315,7 +315,7 @@ func TestWrongDataStopsPayments(t *testing.T) {
 			for _, name := range o.runningNames() {
 				o.must(o.Kill(name))
 			}
-			_, err := node.Recover(o.ctx, o.loadConfig("n1"), discard)
+			_, err := node.Recover(o.ctx, o.loadConfig("n1"), node.RecoverOptions{}, discard)
 			o.must(err)
 			o.startAndAwaitReady("n1")
 			o.must(o.Start("n2"))

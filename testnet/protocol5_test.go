@@ -57,7 +57,8 @@ func TestProtocol5IsRaisedWhileNetworkRuns(t *testing.T) {
 	if got := n.checkLargePayment("n1", 0); got != "deny" {
 		t.Fatalf("got advice %s, want deny", got)
 	}
-	if _, err = client.TurnRuleOff(n.ctx, oneKeyAuthor, secondVersion, "stop-large", time.Hour); err == nil {
+	turnOff := &risk.SwitchRule{Version: secondVersion, Rule: "stop-large", Millis: time.Hour.Milliseconds()}
+	if _, err = oneKeyAuthor.Do(n.ctx, turnOff, nil, nil); err == nil {
 		t.Error("turning a rule off succeeded under protocol 4")
 	}
 
@@ -71,9 +72,9 @@ func TestProtocol5IsRaisedWhileNetworkRuns(t *testing.T) {
 	}
 	_, err = client.ActivateRules(n.ctx, twoKeyAuthor, thirdVersion)
 	n.must(err)
-	_, err = client.RestoreRules(n.ctx, oneKeyAuthor, thirdVersion, secondVersion) // this rule set was active before the raise
+	_, err = oneKeyAuthor.Do(n.ctx, &risk.RestoreRules{From: thirdVersion, To: secondVersion}, nil, nil) // this rule set was active before the raise
 	n.must(err)
-	receipt, err := client.TurnRuleOff(n.ctx, oneKeyAuthor, secondVersion, "stop-large", time.Hour)
+	receipt, err := oneKeyAuthor.Do(n.ctx, turnOff, nil, nil)
 	n.must(err)
 	n.startAndAwaitReady("n3")
 	for _, name := range n.runningNames() {
@@ -81,7 +82,7 @@ func TestProtocol5IsRaisedWhileNetworkRuns(t *testing.T) {
 			t.Errorf("%s with the rule off: got %s, want allow", name, got)
 		}
 	}
-	receipt, err = client.TurnRuleOff(n.ctx, oneKeyAuthor, secondVersion, "stop-large", 0)
+	receipt, err = oneKeyAuthor.Do(n.ctx, &risk.SwitchRule{Version: secondVersion, Rule: "stop-large"}, nil, nil)
 	n.must(err)
 	for _, name := range n.runningNames() {
 		if got := n.checkLargePayment(name, receipt.Leaf+1); got != "deny" {

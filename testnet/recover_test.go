@@ -49,7 +49,7 @@ func TestRecoveryReadsLogAndAsksOtherNodes(t *testing.T) {
 	}
 	cfg.Founding = ""
 	n.awaitLeader() // without a leader the network counts as down
-	info, err := node.Recover(n.ctx, cfg, slog.New(slog.DiscardHandler))
+	info, err := node.Recover(n.ctx, cfg, node.RecoverOptions{}, slog.New(slog.DiscardHandler))
 	if err == nil || !strings.Contains(err.Error(), "the network is still running") || info.Asked.Nodes != 2 || info.Asked.Answered != 2 {
 		t.Errorf("recovery while the network is running: %+v, %v", info.Asked, err)
 	}
@@ -65,7 +65,7 @@ func TestRecoveryReadsLogAndAsksOtherNodes(t *testing.T) {
 	if inspected.State.Index >= upToDate.State.Index || inspected.Last != inspected.Log || inspected.Last.Index < upToDate.State.Index || inspected.Last.Term != upToDate.Last.Term {
 		t.Errorf("node with the older state: %+v; up-to-date node: %+v", inspected, upToDate)
 	}
-	recovered, err := node.Recover(n.ctx, cfg, slog.New(slog.DiscardHandler))
+	recovered, err := node.Recover(n.ctx, cfg, node.RecoverOptions{}, slog.New(slog.DiscardHandler))
 	if err != nil || recovered.Listings != 40 {
 		t.Errorf("the recovered node has %d listings of 40, %v", recovered.Listings, err)
 	}
@@ -106,24 +106,24 @@ func TestRecoveryFetchesNewerDataFromOtherNode(t *testing.T) {
 	// If the requests to the other nodes are interrupted, the recovery must stop.
 	interrupted, interrupt := context.WithCancel(n.ctx)
 	interrupt()
-	if _, err := node.Recover(interrupted, cfg, log); !errors.Is(err, context.Canceled) {
+	if _, err := node.Recover(interrupted, cfg, node.RecoverOptions{}, log); !errors.Is(err, context.Canceled) {
 		t.Errorf("an interrupted recovery returns %v", err)
 	}
-	if _, err := node.Recover(n.ctx, cfg, log); err == nil || !strings.Contains(err.Error(), "--fetch-from "+inspected.MissingData.Node) {
+	if _, err := node.Recover(n.ctx, cfg, node.RecoverOptions{}, log); err == nil || !strings.Contains(err.Error(), "--fetch-from "+inspected.MissingData.Node) {
 		t.Errorf("the recovery returns %v, want a hint to use --fetch-from", err)
 	}
-	if _, err := node.RecoverWith(n.ctx, cfg, node.RecoverOptions{FetchFrom: "n3"}, log); err == nil {
+	if _, err := node.Recover(n.ctx, cfg, node.RecoverOptions{FetchFrom: "n3"}, log); err == nil {
 		t.Error("fetching from a stopped node succeeded, want an error")
 	}
 	if again, err := node.Inspect(n.ctx, cfg); err != nil || again.Size != restored.Size {
 		t.Errorf("after the refusals the node has %d ledger entries, %v", again.Size, err)
 	}
-	recovered, err := node.RecoverWith(n.ctx, cfg, node.RecoverOptions{FetchFrom: "n5"}, log)
+	recovered, err := node.Recover(n.ctx, cfg, node.RecoverOptions{FetchFrom: "n5"}, log)
 	n.must(err)
 	if recovered.Listings != 40 || recovered.Size != fullSize {
 		t.Errorf("the recovered node has %d of 40 listings, and %d of %d ledger entries", recovered.Listings, recovered.Size, fullSize)
 	}
-	again, err := node.RecoverWith(n.ctx, cfg, node.RecoverOptions{FetchFrom: "n5"}, log) // repeated, as after a crash
+	again, err := node.Recover(n.ctx, cfg, node.RecoverOptions{FetchFrom: "n5"}, log) // repeated, as after a crash
 	if err != nil || again.Size != fullSize {
 		t.Errorf("the repeated recovery results in %d ledger entries, %v", again.Size, err)
 	}
@@ -172,10 +172,10 @@ func TestUnconfirmedSizeDoesNotStopRecovery(t *testing.T) {
 		return inspected.ClaimedData.Node == "n4" && inspected.ClaimedData.Size > restored.Size && inspected.MissingData.Node == ""
 	})
 	log := slog.New(slog.DiscardHandler)
-	if _, err := node.RecoverWith(n.ctx, cfg, node.RecoverOptions{FetchFrom: "n4"}, log); err == nil || !strings.Contains(err.Error(), "no node of another institution confirms the ledger of n4") {
+	if _, err := node.Recover(n.ctx, cfg, node.RecoverOptions{FetchFrom: "n4"}, log); err == nil || !strings.Contains(err.Error(), "no node of another institution confirms the ledger of n4") {
 		t.Errorf("fetching from n4 returns %v, want a refusal", err)
 	}
-	if info, err := node.Recover(n.ctx, cfg, log); err != nil || info.Size != restored.Size {
+	if info, err := node.Recover(n.ctx, cfg, node.RecoverOptions{}, log); err != nil || info.Size != restored.Size {
 		t.Errorf("the recovery results in %d ledger entries, %v", info.Size, err)
 	}
 }

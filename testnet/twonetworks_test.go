@@ -37,7 +37,7 @@ func TestSplitBrainAfterRecoveryReportsRemedy(t *testing.T) {
 	for _, name := range []string{"n1", "n2", "n3"} {
 		n.must(n.Kill(name))
 	}
-	_, err := node.Recover(n.ctx, n.loadConfig("n1"), slog.New(slog.DiscardHandler))
+	_, err := node.Recover(n.ctx, n.loadConfig("n1"), node.RecoverOptions{}, slog.New(slog.DiscardHandler))
 	n.must(err)
 	n.startAndAwaitReady("n1")
 	hasRemedy := func(row *apiv1.StatusRow, text string) bool {
@@ -60,7 +60,7 @@ func TestSplitBrainAfterRecoveryReportsRemedy(t *testing.T) {
 	n.must(n.Kill("n2"))
 	n.must(n.Kill("n3"))
 	// Recover must refuse, because the network is still running.
-	if _, err := node.Recover(n.ctx, n.loadConfig("n3"), slog.New(slog.DiscardHandler)); err == nil || !strings.Contains(err.Error(), "the network is still running") {
+	if _, err := node.Recover(n.ctx, n.loadConfig("n3"), node.RecoverOptions{}, slog.New(slog.DiscardHandler)); err == nil || !strings.Contains(err.Error(), "the network is still running") {
 		t.Errorf("a third network was created beside a running one: %v", err)
 	}
 	for _, name := range []string{"n2", "n3"} {
@@ -111,7 +111,7 @@ func TestVoterWithOldBackupRejoinsRecoveredNetwork(t *testing.T) {
 	}
 	n.must(os.RemoveAll(data))
 	n.copyPath(oldData, data)
-	_, err := node.Recover(n.ctx, n.loadConfig("n1"), slog.New(slog.DiscardHandler))
+	_, err := node.Recover(n.ctx, n.loadConfig("n1"), node.RecoverOptions{}, slog.New(slog.DiscardHandler))
 	n.must(err)
 	n.startAndAwaitReady("n1")
 

@@ -49,7 +49,8 @@ type Import struct {
 type ImportNode interface {
 	networkReader
 	payers.Node
-	Profile() *client.Profile
+	listingFinder
+	silenceCounter
 	FitLife(ctx context.Context, r *client.Report, isUserChosen bool) error
 	PrepareImport(ctx context.Context, im *client.Importer, reporter risk.ID) error
 }

@@ -49,6 +49,7 @@ func (r Inspections) Plan() (*InspectionsPlan, error) {
 
 // InspectionNode is the node that inspections need.
 type InspectionNode interface {
+	silenceCounter
 	PrepareInspections(ctx context.Context, im *client.Importer, reporter risk.ID) error
 }
 

@@ -68,6 +68,7 @@ type LiftPlan struct {
 type liftNode interface {
 	weightReader
 	listingFinder
+	silenceCounter
 	LookupReporters(ctx context.Context, ids ...risk.ListingID) ([]string, error)
 }
 
@@ -277,9 +278,6 @@ func ReportWeights(ctx context.Context, node weightReader, falseReports int) (no
 	}
 	precision := func(good, wrong uint64) uint32 {
 		return uint32(policy.Precision(risk.Reputation{Reported: good + wrong, Errors: wrong}))
-	}
-	if precision(own.Good, own.Errors) != own.Precision { // an older node omits the good reports
-		return now, ""
 	}
 	more := uint64(falseReports)
 	return now, weightText(precision(own.Good-min(own.Good, more), own.Errors+more))

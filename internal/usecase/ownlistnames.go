@@ -21,13 +21,9 @@ type ownListReader interface {
 	OwnLists(ctx context.Context) ([]*apiv1.OwnList, error)
 }
 
-// NamedLists returns the sorted names of the named lists in force. It returns none if node cannot show own lists.
-func NamedLists(ctx context.Context, node any) ([]string, error) {
-	reader, hasLists := node.(ownListReader)
-	if !hasLists {
-		return nil, nil
-	}
-	lists, err := reader.OwnLists(ctx)
+// NamedLists returns the sorted names of the named lists in force.
+func NamedLists(ctx context.Context, node ownListReader) ([]string, error) {
+	lists, err := node.OwnLists(ctx)
 	return namesOfLists(lists), err
 }
 
@@ -42,7 +38,7 @@ func namesOfLists(lists []*apiv1.OwnList) (names []string) {
 }
 
 // MissingListWarnings returns a warning for each named list that an own set reads, and that is not in force.
-func MissingListWarnings(ctx context.Context, node any, source []byte) (warnings Warnings, err error) {
+func MissingListWarnings(ctx context.Context, node ownListReader, source []byte) (warnings Warnings, err error) {
 	read := listsReadBy(source)
 	if len(read) == 0 {
 		return nil, nil

@@ -65,8 +65,13 @@ type OwnRulesPlan struct {
 	NoEffect error
 }
 
+type ownRulesNode interface {
+	explain.OwnRulesReader
+	ownListReader
+}
+
 // Plan fails if another set has come into force since the person began.
-func (r ChangeOwnRules) Plan(ctx context.Context, node explain.OwnRulesReader) (*OwnRulesPlan, error) {
+func (r ChangeOwnRules) Plan(ctx context.Context, node ownRulesNode) (*OwnRulesPlan, error) {
 	status, err := node.OwnRules(ctx, "")
 	if err != nil {
 		return nil, err

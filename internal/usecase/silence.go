@@ -21,9 +21,8 @@ type silenceCounter interface {
 
 // silenceWarnings warns if a correction would keep the institution's other listings from stopping payments.
 // A failed preview is only a warning, because it must not keep a wrong listing in force.
-func silenceWarnings(ctx context.Context, node any, correction risk.Correction) (warnings Warnings) {
-	counter, canCount := node.(silenceCounter)
-	if !canCount || len(correction.Listings) == 0 {
+func silenceWarnings(ctx context.Context, counter silenceCounter, correction risk.Correction) (warnings Warnings) {
+	if len(correction.Listings) == 0 {
 		return nil
 	}
 	var err error
@@ -59,7 +58,7 @@ func (p *ComplaintStepsPlan) correction() risk.Correction {
 
 // watchWithdrawals makes an importer preview its withdrawals. After the import, the result holds the warnings
 // that the watcher has not received.
-func (w ImportWatcher) watchWithdrawals(ctx context.Context, node any, importer *client.Importer) *Warnings {
+func (w ImportWatcher) watchWithdrawals(ctx context.Context, node silenceCounter, importer *client.Importer) *Warnings {
 	var undelivered Warnings
 	importer.BeforeWithdrawal = func(ids []risk.ListingID) {
 		warnings := silenceWarnings(ctx, node, risk.Correction{Listings: ids, Reason: risk.LiftWithdrawn})

@@ -1,7 +1,6 @@
 // Package alarms reports which kinds of alarm are currently raised.
 //
 //   - kinds.go: lists the kinds of alarm and their phrases
-//   - oldnodes.go: finds the kind of an alarm that is only a text
 //   - log.go: records when each kind of alarm was last logged
 //   - metric.go: exports the alarms to Prometheus
 //   - lastalarms.go: remembers the last alarms of unreachable nodes

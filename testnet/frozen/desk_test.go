@@ -235,7 +235,7 @@ func (d *openedDesk) decideProposals() {
 		}
 		_, err := approver.get(d.Proposals[name])
 		d.must(err)
-		if answer, err := approver.post(d.Proposals[name]+"/reject", nil); answer.status != http.StatusBadRequest {
+		if answer, err := approver.post(d.Proposals[name]+"/reject", url.Values{"reason": {"not needed"}}); answer.status != http.StatusBadRequest {
 			d.t.Errorf("the proposal %q does not wait, but a decision was not refused: %v", name, err)
 		}
 	}
@@ -247,7 +247,7 @@ func (d *openedDesk) decideProposals() {
 	}
 	_, err = approver.post(adding+"/identifier", url.Values{"value": {proposedMerchant}})
 	d.must(err)
-	_, err = approver.post(adding+"/reject", nil)
+	_, err = approver.post(adding+"/reject", url.Values{"reason": {"not needed"}})
 	d.must(err)
 
 	d.awaitAdvice(exceptedMerchant, "deny")

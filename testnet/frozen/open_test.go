@@ -251,7 +251,7 @@ func (r *release) restore(t *testing.T) func(string, config.Config) {
 			t.Fatal(err)
 		}
 		// Recover tries to contact the other node, which is unreachable.
-		if _, err := node.Recover(t.Context(), cfg, discardLog); err != nil {
+		if _, err := node.Recover(t.Context(), cfg, node.RecoverOptions{}, discardLog); err != nil {
 			t.Fatal(err)
 		}
 		if !r.hasOwnData() {
@@ -425,7 +425,11 @@ func (n *openedRelease) verifyLedger(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	replica, _, err := audit.Verify(t.Context(), log, audit.Options{Network: network})
+	signed, err := log.Checkpoint(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	replica, _, err := audit.VerifyAt(t.Context(), log, signed, signed.Size, audit.Options{Network: network})
 	if err != nil {
 		t.Fatalf("the ledger: %v", err)
 	}

@@ -101,7 +101,7 @@ func (r *release) restoreFolder(t *testing.T) func(string, config.Config) {
 		if _, err := node.RestoreFrom(t.Context(), cfg, filepath.Join(dir, backupFolder), node.RestoreOptions{}); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := node.Recover(t.Context(), cfg, discardLog); err != nil {
+		if _, err := node.Recover(t.Context(), cfg, node.RecoverOptions{}, discardLog); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -2,7 +2,6 @@ package rulesets
 
 import (
 	"cmp"
-	"context"
 	"slices"
 	"strings"
 
@@ -26,23 +25,9 @@ type ownView struct {
 	Error     *web.ErrorView
 }
 
-// ownRulesReader returns the node, unless it has no own rules.
-func (h *Handlers) ownRulesReader() explain.OwnRulesReader {
-	if node, ok := h.Node.(explain.OwnRulesReader); ok {
-		return node
-	}
-	return withoutOwnRules{}
-}
-
-type withoutOwnRules struct{}
-
-func (withoutOwnRules) OwnRules(context.Context, string) (*apiv1.OwnRulesStatus, error) {
-	return &apiv1.OwnRulesStatus{}, nil
-}
-
 // ownRules returns the set with this name, or the one in force.
 func (h *Handlers) ownRules(pc *web.Page, set string) (*apiv1.OwnRulesStatus, error) {
-	return h.ownRulesReader().OwnRules(pc.Context(), set)
+	return h.Node.OwnRules(pc.Context(), set)
 }
 
 func (h *Handlers) ownRulesPage(pc *web.Page) error { return h.showOwnRules(pc, nil) }
@@ -106,7 +91,7 @@ func (h *Handlers) planOwnChange(pc *web.Page) (plan *usecase.OwnRulesPlan, err 
 			return nil, err
 		}
 	}
-	return request.Plan(pc.Context(), h.ownRulesReader())
+	return request.Plan(pc.Context(), h.Node)
 }
 
 func (h *Handlers) planOwnRules(pc *web.Page) (*web.Plan, error) {

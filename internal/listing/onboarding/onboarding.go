@@ -6,9 +6,6 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// FirstProtocolWithoutFading is the first protocol in which such a listing keeps its weight until it expires.
-const FirstProtocolWithoutFading = 12
-
 // OwnerKinds are the identifiers that an owner keeps when a merchant gets a new number at another acquirer.
 var OwnerKinds = []risk.Kind{risk.KindCompany, risk.KindPerson, risk.KindAccount, risk.KindPhone}
 

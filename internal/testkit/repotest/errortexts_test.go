@@ -11,10 +11,13 @@ import (
 	"testing"
 )
 
-// textSearchers has the files that may search the text of an error, besides those named oldnodes.go.
+// textSearchers has the files that may search the text of an error.
 var textSearchers = map[string]string{
 	"internal/problem/fields.go": "lays out the text of an error",
 	"internal/problem/parts.go":  "lays out the text of an error",
+
+	"client/failure.go":                     "a node sends this refusal only as a text",
+	"cmd/risknet/internal/cli/nodetexts.go": "a node sends this advice only as a text",
 
 	"cmd/risknet/internal/root/usage.go":  "errors of cobra have no type",
 	"consensus/faults.go":                 "errors of crypto/tls have no type",
@@ -43,7 +46,7 @@ var (
 func TestNoCodeDecidesByTheTextOfAnError(t *testing.T) {
 	for _, s := range sources(t) {
 		path := filepath.ToSlash(s.path)
-		if s.test || filepath.Base(path) == "oldnodes.go" || strings.HasPrefix(path, "testnet/frozen/") {
+		if s.test || strings.HasPrefix(path, "testnet/frozen/") {
 			continue
 		}
 		searches := searchesOfErrorTexts(s.file)

@@ -229,7 +229,7 @@ Either copy that node's data first with --fetch-from, or discard the extra data 
 				return err
 			}
 			if yes {
-				info, err := node.RecoverWith(cmd.Context(), cfg, o, slog.New(slog.DiscardHandler))
+				info, err := node.Recover(cmd.Context(), cfg, o, slog.New(slog.DiscardHandler))
 				if err != nil {
 					return err
 				}
