@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/settings"
+	"github.com/risknet/risknet/internal/settings"
 )
 
 // profile mirrors client.Profile, so that the command-line tool's profiles can be parsed. This

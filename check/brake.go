@@ -3,8 +3,8 @@ package check
 import (
 	"slices"
 
-	"github.com/risknet/risknet/internal/payment/duty"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/duty"
 	"github.com/risknet/risknet/rules"
 )
 

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/internal/i18n"
-	"github.com/risknet/risknet/internal/listing/listinghint"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/listinghint"
 )
 
 // Checker answers checks from the newest view.

@@ -8,10 +8,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/risknet/risknet/internal/payment"
-	"github.com/risknet/risknet/internal/payment/outcome"
 	"github.com/risknet/risknet/internal/testkit/tier"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/outcome"
+	"github.com/risknet/risknet/risk/payment"
 )
 
 // The counters have their own fast path for the rule that package payment defines.

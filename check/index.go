@@ -8,8 +8,8 @@ import (
 
 	"github.com/bits-and-blooms/bloom/v3"
 
-	"github.com/risknet/risknet/internal/listing/listinghint"
 	"github.com/risknet/risknet/internal/sys/prefetch"
+	"github.com/risknet/risknet/risk/listinghint"
 )
 
 // The Bloom filter is divided into blocks of one cache line, and all bits of a key are in the same

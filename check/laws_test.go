@@ -7,9 +7,9 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/risknet/risknet/internal/payment/duty"
 	"github.com/risknet/risknet/internal/testkit/tier"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/duty"
 )
 
 var lawWorlds = flag.Int("worlds", tier.Count(4, 40), "the number of random rule sets on which TestLaws tries each law")

@@ -5,7 +5,7 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/risknet/risknet/internal/listing/listinghint"
+	"github.com/risknet/risknet/risk/listinghint"
 )
 
 // layer holds changes to the set of listed keys. A key is a hashed identifier with its kind. Here,

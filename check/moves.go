@@ -9,9 +9,9 @@ import (
 
 	"github.com/risknet/risknet/check/internal/counters"
 	"github.com/risknet/risknet/internal/i18n"
-	"github.com/risknet/risknet/internal/payment"
 	"github.com/risknet/risknet/internal/payment/counted"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/payment"
 	"github.com/risknet/risknet/rules"
 )
 

@@ -3,8 +3,8 @@ package check
 import (
 	"cmp"
 
-	"github.com/risknet/risknet/internal/payment/duty"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/duty"
 )
 
 // An exception other than a manual allow is a judgment on the evidence at its time, so it must not hide later evidence.

@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/risknet/risknet/internal/payment/duty"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/duty"
 )
 
 func TestExceptionYieldsToLaterEvidence(t *testing.T) {

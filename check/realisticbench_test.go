@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/check/internal/counters"
-	"github.com/risknet/risknet/internal/sample/benchload"
+	"github.com/risknet/risknet/client/benchload"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules/industry"
 )

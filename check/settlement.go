@@ -3,8 +3,8 @@ package check
 import (
 	"slices"
 
-	"github.com/risknet/risknet/internal/payment/duty"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/duty"
 )
 
 // A verdict advises separately on the payment and on its settlement, that is, on when the payee

@@ -3,8 +3,8 @@ package check
 import (
 	"slices"
 
-	"github.com/risknet/risknet/internal/payment/blame"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/blame"
 	"github.com/risknet/risknet/rules"
 )
 

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/check/internal/counters"
-	"github.com/risknet/risknet/internal/payment"
+	"github.com/risknet/risknet/risk/payment"
 )
 
 // VelocityCounters tracks each subject's payment activity (指标): its usual amounts, and its

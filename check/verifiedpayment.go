@@ -1,7 +1,7 @@
 package check
 
 import (
-	"github.com/risknet/risknet/internal/payment/verification"
+	"github.com/risknet/risknet/check/verification"
 	"github.com/risknet/risknet/risk"
 )
 

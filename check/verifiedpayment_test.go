@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/risknet/risknet/internal/payment/verification"
+	"github.com/risknet/risknet/check/verification"
 	"github.com/risknet/risknet/risk"
 )
 

@@ -7,12 +7,12 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/risknet/risknet/api/payers"
+	"github.com/risknet/risknet/api/stored"
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/payment/blame"
-	paymentoutcome "github.com/risknet/risknet/internal/payment/outcome"
-	"github.com/risknet/risknet/internal/payment/payers"
-	"github.com/risknet/risknet/internal/payment/stored"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/blame"
+	paymentoutcome "github.com/risknet/risknet/risk/outcome"
 )
 
 // reportedPlace is a terminal or shop that is listed because stolen cards were used there.

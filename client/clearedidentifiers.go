@@ -6,7 +6,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"github.com/risknet/risknet/internal/listing/decided"
+	"github.com/risknet/risknet/api/listing"
 	"github.com/risknet/risknet/internal/listing/effects"
 	"github.com/risknet/risknet/risk"
 )

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/risk"
-	"github.com/risknet/risknet/token"
+	"github.com/risknet/risknet/risk/token"
 )
 
 // The test vectors must cover every kind of identifier, and agree with token.Normalise.

@@ -16,14 +16,14 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/risknet/risknet/api/stored"
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client/listfile"
-	"github.com/risknet/risknet/client/mask"
-	paymentoutcome "github.com/risknet/risknet/internal/payment/outcome"
-	"github.com/risknet/risknet/internal/payment/stored"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/loop"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/mask"
+	paymentoutcome "github.com/risknet/risknet/risk/outcome"
 )
 
 // Decision returns the stored record of an earlier check.

@@ -22,10 +22,10 @@ import (
 	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/client/ownwrites"
 	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/timelimit"
-	"github.com/risknet/risknet/internal/usecase/ownwrites"
 	"github.com/risknet/risknet/risk"
 )
 

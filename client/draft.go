@@ -19,8 +19,8 @@ import (
 	"github.com/risknet/risknet/internal/access/keyfile"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/wallclock"
+	"github.com/risknet/risknet/internal/textform"
 	"github.com/risknet/risknet/risk"
-	"github.com/risknet/risknet/textform"
 )
 
 // CommandDraft holds commands that several people must sign, each with their own key. The first

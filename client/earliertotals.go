@@ -17,10 +17,10 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client/listfile"
 	"github.com/risknet/risknet/client/sealed"
-	"github.com/risknet/risknet/figures"
 	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/figures"
 )
 
 // Institutions report their payment figures daily, which is called closing a day. The payments

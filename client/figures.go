@@ -10,9 +10,9 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client/sealed"
-	"github.com/risknet/risknet/figures"
 	"github.com/risknet/risknet/internal/sys/loop"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/figures"
 )
 
 // ClosedDaySource is the part of [Client] that fetches closed days for a monthly report. A closed day is

@@ -5,12 +5,12 @@ import (
 	"slices"
 	"time"
 
+	"github.com/risknet/risknet/api/listing"
+	"github.com/risknet/risknet/api/payers"
+	"github.com/risknet/risknet/api/stored"
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/listing/decided"
-	"github.com/risknet/risknet/internal/payment/blame"
-	"github.com/risknet/risknet/internal/payment/payers"
-	"github.com/risknet/risknet/internal/payment/stored"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/blame"
 )
 
 // fraudCase is a subject with its frauds and our earlier reports about it.

@@ -7,12 +7,12 @@ import (
 	"strings"
 	"time"
 
+	"github.com/risknet/risknet/api/payers"
+	"github.com/risknet/risknet/api/stored"
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/payment"
-	"github.com/risknet/risknet/internal/payment/blame"
-	paymentoutcome "github.com/risknet/risknet/internal/payment/outcome"
-	"github.com/risknet/risknet/internal/payment/payers"
-	"github.com/risknet/risknet/internal/payment/stored"
+	"github.com/risknet/risknet/risk/blame"
+	paymentoutcome "github.com/risknet/risknet/risk/outcome"
+	"github.com/risknet/risknet/risk/payment"
 )
 
 // earlierEvidenceDays is how far before its time range a run reads frauds. It covers a report's 30 days, the 28

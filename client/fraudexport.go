@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/risknet/risknet/internal/payment/payers"
+	"github.com/risknet/risknet/api/payers"
 )
 
 // exportDelayMs is how far a payments file may lag, because many are exported nightly.

@@ -6,15 +6,15 @@ import (
 	"slices"
 	"time"
 
+	"github.com/risknet/risknet/api/listing"
+	"github.com/risknet/risknet/api/payers"
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/i18n"
-	"github.com/risknet/risknet/internal/listing/decided"
 	"github.com/risknet/risknet/internal/listing/rulingstate"
-	"github.com/risknet/risknet/internal/payment/blame"
-	"github.com/risknet/risknet/internal/payment/payers"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/blame"
 )
 
 // fraudJudge decides what one run reports about each subject.

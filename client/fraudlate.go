@@ -3,10 +3,10 @@ package client
 import (
 	"slices"
 
+	"github.com/risknet/risknet/api/stored"
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/payment"
-	"github.com/risknet/risknet/internal/payment/stored"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/payment"
 )
 
 // A node keeps a finding even if its payment has no stored decision. It then knows only the parties and the date.

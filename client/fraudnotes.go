@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"github.com/risknet/risknet/client/listfile"
+	"github.com/risknet/risknet/client/tally"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/internal/ui/tally"
 )
 
 // paymentFileNotes collects the ways in which a file may distort the count of payers.

@@ -3,8 +3,8 @@ package client
 import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/i18n"
-	"github.com/risknet/risknet/internal/payment/blame"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/blame"
 )
 
 func sidesOf(message *apiv1.Sides) blame.Sides {

@@ -10,8 +10,8 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/listing/rulingstate"
-	"github.com/risknet/risknet/internal/payment/blame"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/blame"
 )
 
 // fraudRecord has the fields of a listing that follow from its case. Times are Unix milliseconds.

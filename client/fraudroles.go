@@ -3,8 +3,8 @@ package client
 import (
 	"slices"
 
-	"github.com/risknet/risknet/internal/payment"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/payment"
 )
 
 // Reasons to skip a subject that is, or may be, the victim.

@@ -3,8 +3,8 @@ package client
 import (
 	"testing"
 
-	"github.com/risknet/risknet/internal/payment"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/payment"
 )
 
 func TestADefraudedPayerIsNoSuspectByDefault(t *testing.T) {

@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/risknet/risknet/api/stored"
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/payment"
-	"github.com/risknet/risknet/internal/payment/stored"
-	"github.com/risknet/risknet/token"
+	"github.com/risknet/risknet/risk/payment"
+	"github.com/risknet/risknet/risk/token"
 )
 
 // fraudRow is a payment row whose transaction number matches a confirmed fraud.

@@ -3,8 +3,8 @@ package client
 import (
 	"testing"
 
+	"github.com/risknet/risknet/api/stored"
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/payment/stored"
 )
 
 // decisionAbout returns a decision with the given subjects, written as ROLE.KIND=LETTER:

@@ -7,11 +7,11 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/risknet/risknet/api/payers"
+	"github.com/risknet/risknet/api/stored"
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/payment/blame"
-	"github.com/risknet/risknet/internal/payment/payers"
-	"github.com/risknet/risknet/internal/payment/stored"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/blame"
 )
 
 // fraudTestimony collects the statements of one run.

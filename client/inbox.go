@@ -8,11 +8,11 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/client/mask"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/listing/onboarding"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/mask"
 )
 
 // Inbox calls visit once for each inbox entry that changed after the cursor. From protocol 11, a node

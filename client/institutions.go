@@ -22,8 +22,8 @@ import (
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/token"
 	"github.com/risknet/risknet/rules"
-	"github.com/risknet/risknet/token"
 )
 
 // InstitutionCodes returns the directory of acquirer and bank codes, with their aliases.

@@ -8,7 +8,7 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/sample/benchload"
+	"github.com/risknet/risknet/client/benchload"
 )
 
 // loadQuestion is an encoded request of a load test.

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/figures"
+	"github.com/risknet/risknet/risk/figures"
 )
 
 // fakeRiskNode serves fixed listings, complaints and decisions in and around March 2026.

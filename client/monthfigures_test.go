@@ -9,8 +9,8 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client/sealed"
-	"github.com/risknet/risknet/figures"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/figures"
 )
 
 // fakeFigureNode serves one day's encrypted payment totals and the hashes in the ledger.

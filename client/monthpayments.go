@@ -5,14 +5,14 @@ import (
 	"slices"
 	"time"
 
+	"github.com/risknet/risknet/api/activity"
+	"github.com/risknet/risknet/api/stored"
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/figures"
-	"github.com/risknet/risknet/internal/payment"
-	"github.com/risknet/risknet/internal/payment/activity"
-	paymentoutcome "github.com/risknet/risknet/internal/payment/outcome"
-	"github.com/risknet/risknet/internal/payment/stored"
 	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/figures"
+	paymentoutcome "github.com/risknet/risknet/risk/outcome"
+	"github.com/risknet/risknet/risk/payment"
 )
 
 const (

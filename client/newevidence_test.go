@@ -4,8 +4,8 @@ import (
 	"testing"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/payment/duty"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/duty"
 )
 
 func TestExceptionOnFailoverYieldsToLaterListing(t *testing.T) {

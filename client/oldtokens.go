@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/risknet/risknet/internal/listing/decided"
+	"github.com/risknet/risknet/api/listing"
 	"github.com/risknet/risknet/internal/listing/rulingstate"
 	"github.com/risknet/risknet/risk"
 )

@@ -10,7 +10,7 @@ import (
 	"github.com/risknet/risknet/internal/payment/cell"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
-	"github.com/risknet/risknet/token"
+	"github.com/risknet/risknet/risk/token"
 )
 
 // typeFields are the columns that can mark a row of payments as a refund.

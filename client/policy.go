@@ -9,8 +9,8 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/settings"
 	"github.com/risknet/risknet/risk"
-	"github.com/risknet/risknet/settings"
 )
 
 // Policy returns the active policy. A policy sets the parameters that all nodes use to compute

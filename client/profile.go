@@ -13,8 +13,8 @@ import (
 	"github.com/risknet/risknet/internal/access/keyfile"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/settings"
 	"github.com/risknet/risknet/risk"
-	"github.com/risknet/risknet/settings"
 )
 
 // ProfileEnv names the environment variable that holds a profile's path.

@@ -7,12 +7,12 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/risknet/risknet/api/listing"
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/format/listname"
-	"github.com/risknet/risknet/internal/listing/decided"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
-	"github.com/risknet/risknet/token"
+	"github.com/risknet/risknet/risk/listname"
+	"github.com/risknet/risknet/risk/token"
 )
 
 // Each report has a source date, and only a report with a later source date renews a listing.

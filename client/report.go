@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/client/listfile"
-	"github.com/risknet/risknet/client/mask"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
-	"github.com/risknet/risknet/token"
+	"github.com/risknet/risknet/risk/mask"
+	"github.com/risknet/risknet/risk/token"
 )
 
 // Report holds the content of a listing before its identifier is hashed into a token. [NewReport]

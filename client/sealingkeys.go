@@ -17,13 +17,13 @@ import (
 	"google.golang.org/grpc"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/client/mask"
 	"github.com/risknet/risknet/client/sealed"
 	"github.com/risknet/risknet/internal/access/keyfile"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/settings"
 	"github.com/risknet/risknet/internal/sys/durable"
 	"github.com/risknet/risknet/risk"
-	"github.com/risknet/risknet/settings"
+	"github.com/risknet/risknet/risk/mask"
 )
 
 // SealingKeys returns the institutions' public encryption keys, by reporter ID. A reporter ID is an

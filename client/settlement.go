@@ -14,14 +14,14 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client/listfile"
-	"github.com/risknet/risknet/client/mask"
-	"github.com/risknet/risknet/figures"
+	"github.com/risknet/risknet/client/tally"
 	"github.com/risknet/risknet/internal/format/walletname"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/internal/ui/tally"
 	"github.com/risknet/risknet/risk"
-	"github.com/risknet/risknet/token"
+	"github.com/risknet/risknet/risk/figures"
+	"github.com/risknet/risknet/risk/mask"
+	"github.com/risknet/risknet/risk/token"
 )
 
 // SettlementReader accumulates the payments in settlement files for a monthly report.

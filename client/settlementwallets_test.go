@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/risknet/risknet/figures"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/figures"
 )
 
 // fakeWalletNode serves a list of institution codes with two wallets. The program already knows

@@ -8,7 +8,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/usecase/ownwrites"
+	"github.com/risknet/risknet/client/ownwrites"
 	"github.com/risknet/risknet/risk"
 )
 

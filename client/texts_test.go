@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/risknet/risknet/client/tally"
 	"github.com/risknet/risknet/internal/i18n"
-	"github.com/risknet/risknet/internal/ui/tally"
 	"github.com/risknet/risknet/risk"
 )
 

@@ -8,8 +8,8 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/risknet/risknet/fault"
 	"github.com/risknet/risknet/internal/problem/alarmkind"
+	"github.com/risknet/risknet/internal/sys/fault"
 )
 
 // slowRun is the number of consecutive slow appends after which a leader hands over.

@@ -15,8 +15,8 @@ import (
 	"github.com/hashicorp/raft-wal/segment"
 	"github.com/hashicorp/raft-wal/types"
 
-	"github.com/risknet/risknet/fault"
 	"github.com/risknet/risknet/internal/sys/durable"
+	"github.com/risknet/risknet/internal/sys/fault"
 )
 
 // logStore is raft's persistent storage: the log, the term and the vote.

@@ -16,12 +16,12 @@ import (
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/audit"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console"
 	"github.com/risknet/risknet/internal/testkit/await"
-	tree "github.com/risknet/risknet/ledger"
+	"github.com/risknet/risknet/jobs/audit"
 	"github.com/risknet/risknet/risk"
+	tree "github.com/risknet/risknet/store/ledger"
 )
 
 // fakeAuditData holds a [fakeNode]'s responses for the auditor's pages.
@@ -300,7 +300,7 @@ func TestLedgerMarksSealedTexts(t *testing.T) {
 }
 
 func TestEveryNodeAlarmHasChineseExplanation(t *testing.T) {
-	source, err := os.ReadFile("../node/alarms/kinds.go")
+	source, err := os.ReadFile("../node/replica/alarms/kinds.go")
 	if err != nil {
 		t.Fatal(err)
 	}

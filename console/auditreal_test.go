@@ -14,11 +14,11 @@ import (
 
 	"github.com/dgraph-io/badger/v4"
 
-	"github.com/risknet/risknet/audit"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/testkit/await"
-	tree "github.com/risknet/risknet/ledger"
+	"github.com/risknet/risknet/jobs/audit"
 	"github.com/risknet/risknet/risk"
+	tree "github.com/risknet/risknet/store/ledger"
 	"github.com/risknet/risknet/testnet"
 )
 

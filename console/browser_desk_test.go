@@ -17,10 +17,10 @@ import (
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 
-	"github.com/risknet/risknet/internal/desk"
-	"github.com/risknet/risknet/internal/desk/desktest"
-	"github.com/risknet/risknet/internal/desk/signin"
+	"github.com/risknet/risknet/console/desk"
+	"github.com/risknet/risknet/console/desk/signin"
 	"github.com/risknet/risknet/internal/testkit/await"
+	"github.com/risknet/risknet/testnet/desktest"
 )
 
 // keycloakRealm is set up as docs/deploy/desk.md says. Each password is the user's name.

@@ -18,12 +18,12 @@ import (
 	"github.com/chromedp/chromedp"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/audit"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/client/sealed"
 	"github.com/risknet/risknet/console"
-	"github.com/risknet/risknet/figures"
+	"github.com/risknet/risknet/jobs/audit"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/figures"
 )
 
 var largeScreenshotDir = flag.String("large-pictures", "", "directory for pictures of the pages of a network of 170 institutions; empty writes none")

@@ -10,8 +10,8 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/risknet/risknet/internal/desk/desktest"
 	"github.com/risknet/risknet/internal/testkit/await"
+	"github.com/risknet/risknet/testnet/desktest"
 )
 
 // debianNginx is not on the PATH of most users.

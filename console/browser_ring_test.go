@@ -11,7 +11,7 @@ import (
 	"github.com/chromedp/chromedp/kb"
 	"github.com/oauth2-proxy/mockoidc"
 
-	"github.com/risknet/risknet/internal/desk/desktest"
+	"github.com/risknet/risknet/testnet/desktest"
 )
 
 func TestOfficerFindsARingAndHandsItOver(t *testing.T) {

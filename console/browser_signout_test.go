@@ -10,8 +10,8 @@ import (
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 
-	"github.com/risknet/risknet/internal/desk/desktest"
 	"github.com/risknet/risknet/internal/testkit/await"
+	"github.com/risknet/risknet/testnet/desktest"
 )
 
 // deskVisit is a browser at a desk behind nginx, whose provider is a [desktest.SSO] on another host.

@@ -13,9 +13,9 @@ import (
 	"github.com/oauth2-proxy/mockoidc"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/desk/desktest"
 	"github.com/risknet/risknet/internal/testkit/await"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/testnet/desktest"
 )
 
 // The first acquirer is member-1, the second is member-2, and the hub's institution is the third.

@@ -9,12 +9,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/risknet/risknet/audit"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console/internal/payments"
 	"github.com/risknet/risknet/console/internal/web"
-	"github.com/risknet/risknet/fields"
 	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/jobs/audit"
+	"github.com/risknet/risknet/jobs/fields"
 	"github.com/risknet/risknet/risk"
 )
 

@@ -30,7 +30,7 @@ import (
 	"github.com/risknet/risknet/console/internal/today"
 	"github.com/risknet/risknet/console/internal/trailpage"
 	"github.com/risknet/risknet/console/internal/web"
-	"github.com/risknet/risknet/internal/desk/merchants"
+	"github.com/risknet/risknet/console/merchants"
 )
 
 // Node is the subset of the methods of client.Client that the pages use.

@@ -10,7 +10,7 @@ import (
 	"google.golang.org/grpc/credentials/insecure"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/usecase/ownwrites"
+	"github.com/risknet/risknet/client/ownwrites"
 )
 
 // nodeWithoutCopy acknowledges changes to its inbox, but no other node confirms them.

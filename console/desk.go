@@ -6,7 +6,7 @@ import (
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console/internal/web"
-	"github.com/risknet/risknet/internal/desk/team"
+	"github.com/risknet/risknet/console/team"
 )
 
 // NewAtDesk returns the pages of one session at `risknet desk`, which has checked who the person is. Only

@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"github.com/risknet/risknet/console"
-	"github.com/risknet/risknet/internal/desk/desktest"
-	"github.com/risknet/risknet/internal/desk/team"
+	"github.com/risknet/risknet/console/team"
+	"github.com/risknet/risknet/testnet/desktest"
 )
 
 func TestEachRouteAsEachRoleAndAsNobody(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"regexp"
 	"testing"
 
-	"github.com/risknet/risknet/internal/desk/desktest"
+	"github.com/risknet/risknet/testnet/desktest"
 )
 
 func TestOnePersonContestsAComplaintAndTwoConcede(t *testing.T) {

@@ -9,14 +9,14 @@ import (
 	"testing"
 	"time"
 
-	"github.com/risknet/risknet/audit"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console/internal/auditor"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/ui/alarmtext"
-	"github.com/risknet/risknet/ledger"
+	"github.com/risknet/risknet/jobs/audit"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/store/ledger"
 )
 
 // Aliases that let external tests fake the ledger.

@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/audit"
 	"github.com/risknet/risknet/console"
+	"github.com/risknet/risknet/jobs/audit"
 )
 
 var holdRequestFields = []string{"order", "W-9", "code", "12", "currency", "CNY", "amount", "1"}

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/audit"
 	"github.com/risknet/risknet/console"
+	"github.com/risknet/risknet/jobs/audit"
 	"github.com/risknet/risknet/risk"
 )
 

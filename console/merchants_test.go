@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/risknet/risknet/api/activity"
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/payment/activity"
 	"github.com/risknet/risknet/internal/testkit/await"
 )
 

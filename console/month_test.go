@@ -11,7 +11,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client/sealed"
-	"github.com/risknet/risknet/figures"
+	"github.com/risknet/risknet/risk/figures"
 )
 
 // endOfLastMonth returns the last day of the previous month.

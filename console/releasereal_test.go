@@ -9,9 +9,9 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/internal/desk/desktest"
 	"github.com/risknet/risknet/internal/testkit/await"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/testnet/desktest"
 )
 
 // releaseSite is a network in which member-1 checks payments, and the hub can receive complaints.

@@ -9,13 +9,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/risknet/risknet/api/escrow"
+	"github.com/risknet/risknet/api/partner"
 	"github.com/risknet/risknet/check"
-	"github.com/risknet/risknet/escrow"
-	"github.com/risknet/risknet/internal/desk/team"
-	"github.com/risknet/risknet/node/config"
-	"github.com/risknet/risknet/node/inbox"
-	"github.com/risknet/risknet/node/links"
-	"github.com/risknet/risknet/partner"
+	"github.com/risknet/risknet/console/team"
+	"github.com/risknet/risknet/node/base/config"
+	"github.com/risknet/risknet/node/tasks/inbox"
+	"github.com/risknet/risknet/node/tasks/links"
 	"github.com/risknet/risknet/risk"
 )
 

@@ -11,12 +11,12 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/risknet/risknet/fault"
 	"github.com/risknet/risknet/internal/problem/alarmkind"
 	"github.com/risknet/risknet/internal/sys/durable"
-	"github.com/risknet/risknet/ledger"
-	"github.com/risknet/risknet/node/config"
-	"github.com/risknet/risknet/node/env"
+	"github.com/risknet/risknet/internal/sys/fault"
+	"github.com/risknet/risknet/node/base/config"
+	"github.com/risknet/risknet/node/base/env"
+	"github.com/risknet/risknet/store/ledger"
 )
 
 // anchor records this node's latest position outside the data directory. If the data is behind the

@@ -11,10 +11,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/risknet/risknet/audit"
-	"github.com/risknet/risknet/ledger"
+	"github.com/risknet/risknet/jobs/audit"
 	"github.com/risknet/risknet/node"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/store/ledger"
 )
 
 // fakeAuditNetwork lets an auditor read the ledgers of a simulated network; see node.FakeCluster.

@@ -9,10 +9,10 @@ import (
 	"path/filepath"
 	"time"
 
-	backupformat "github.com/risknet/risknet/internal/format/backup"
+	backupformat "github.com/risknet/risknet/api/backup"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/node/config"
-	"github.com/risknet/risknet/node/system"
+	"github.com/risknet/risknet/internal/sys/system"
+	"github.com/risknet/risknet/node/base/config"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
 )

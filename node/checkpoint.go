@@ -22,11 +22,11 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/internal/problem/alarmkind"
-	"github.com/risknet/risknet/ledger"
-	"github.com/risknet/risknet/node/env"
-	"github.com/risknet/risknet/node/peerledger"
+	"github.com/risknet/risknet/node/base/env"
+	"github.com/risknet/risknet/node/replica/peerledger"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
+	"github.com/risknet/risknet/store/ledger"
 )
 
 // A node saves its ledger head (size and root hash) in its anchor, a file outside the data directory.

@@ -12,9 +12,9 @@ import (
 	"golang.org/x/mod/sumdb/note"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/ledger"
-	"github.com/risknet/risknet/node/peerledger"
+	"github.com/risknet/risknet/node/replica/peerledger"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/store/ledger"
 )
 
 // A checkpoint is a signed text that states the size and root hash of a node's ledger. Each

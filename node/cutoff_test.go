@@ -15,7 +15,7 @@ import (
 	"github.com/risknet/risknet/internal/testkit/await"
 	"github.com/risknet/risknet/internal/testkit/quicktests"
 	"github.com/risknet/risknet/node"
-	"github.com/risknet/risknet/node/internal/lastgood"
+	"github.com/risknet/risknet/node/serving/lastgood"
 	"github.com/risknet/risknet/testnet"
 )
 

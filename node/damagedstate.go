@@ -8,10 +8,10 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/risknet/risknet/fault"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/durable"
-	"github.com/risknet/risknet/node/config"
+	"github.com/risknet/risknet/internal/sys/fault"
+	"github.com/risknet/risknet/node/base/config"
 	"github.com/risknet/risknet/store"
 )
 

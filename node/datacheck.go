@@ -10,11 +10,11 @@ import (
 
 	"log/slog"
 
-	"github.com/risknet/risknet/fault"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/problem/alarmkind"
 	"github.com/risknet/risknet/internal/sys/durable"
-	"github.com/risknet/risknet/node/config"
+	"github.com/risknet/risknet/internal/sys/fault"
+	"github.com/risknet/risknet/node/base/config"
 )
 
 // A node that starts from outdated data could contradict its earlier votes and acknowledgements.

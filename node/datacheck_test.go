@@ -9,9 +9,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/risknet/risknet/ledger"
-	"github.com/risknet/risknet/node/config"
+	"github.com/risknet/risknet/node/base/config"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/store/ledger"
 )
 
 // Each time a node starts with empty data, it begins a new, numbered incarnation. The number is

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/risknet/risknet/node/internal/losses"
-	"github.com/risknet/risknet/node/internal/owndata"
+	"github.com/risknet/risknet/node/base/owndata"
+	"github.com/risknet/risknet/node/controls/losses"
 )
 
 // nodeFiles lists the files of the data directory that are not own data, as patterns of path.Match.

@@ -7,9 +7,9 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/access/identity"
-	"github.com/risknet/risknet/node/answers"
-	"github.com/risknet/risknet/node/config"
-	"github.com/risknet/risknet/node/decisions"
+	"github.com/risknet/risknet/node/base/config"
+	"github.com/risknet/risknet/node/history/answers"
+	"github.com/risknet/risknet/node/serving/decisions"
 )
 
 // An answer to the node's own institution must carry an id, so that it can be looked up months

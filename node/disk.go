@@ -10,8 +10,8 @@ import (
 
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/problem/alarmkind"
-	"github.com/risknet/risknet/node/config"
-	"github.com/risknet/risknet/node/env"
+	"github.com/risknet/risknet/node/base/config"
+	"github.com/risknet/risknet/node/base/env"
 )
 
 // disk monitors the node's free disk space. Badger, the storage engine, writes to memory-mapped

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/risknet/risknet/node/config"
+	"github.com/risknet/risknet/node/base/config"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
 )

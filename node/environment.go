@@ -9,8 +9,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/risknet/risknet/consensus"
+	"github.com/risknet/risknet/internal/sys/system"
 	"github.com/risknet/risknet/node/internal/descriptors"
-	"github.com/risknet/risknet/node/system"
 )
 
 // Environment provides the clock, network and disk that a node uses. The zero value uses the real

@@ -22,10 +22,10 @@ import (
 	"github.com/risknet/risknet/consensus"
 	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/problem/alarmkind"
-	"github.com/risknet/risknet/ledger"
-	"github.com/risknet/risknet/node/env"
+	"github.com/risknet/risknet/node/base/env"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
+	"github.com/risknet/risknet/store/ledger"
 )
 
 // peerQueryTimeout is how long a starting node waits for its peers. A peer that does not respond in

@@ -16,12 +16,12 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/access/identity"
-	"github.com/risknet/risknet/ledger"
-	"github.com/risknet/risknet/node/config"
-	"github.com/risknet/risknet/node/env"
-	"github.com/risknet/risknet/node/ledgerhttp"
+	"github.com/risknet/risknet/node/base/config"
+	"github.com/risknet/risknet/node/base/env"
+	"github.com/risknet/risknet/node/replica/ledgerhttp"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
+	"github.com/risknet/risknet/store/ledger"
 )
 
 // FakeCluster simulates many nodes, each from a different institution. They share the data and

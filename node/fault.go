@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/risknet/risknet/fault"
+	"github.com/risknet/risknet/internal/sys/fault"
 )
 
 // serveFaults executes the commands that a test sends to the fault control socket. A command is one

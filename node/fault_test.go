@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/risknet/risknet/fault"
+	"github.com/risknet/risknet/internal/sys/fault"
 )
 
 func TestFaultSocketExplainsItsCommands(t *testing.T) {

@@ -15,7 +15,7 @@ import (
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/problem/alarmkind"
 	"github.com/risknet/risknet/internal/sys/durable"
-	"github.com/risknet/risknet/node/env"
+	"github.com/risknet/risknet/node/base/env"
 	"github.com/risknet/risknet/risk"
 	"log/slog"
 )

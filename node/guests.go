@@ -9,8 +9,8 @@ import (
 
 	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/node/base/wire"
 	"github.com/risknet/risknet/node/serving"
-	"github.com/risknet/risknet/node/wire"
 	"github.com/risknet/risknet/risk"
 )
 

@@ -4,8 +4,8 @@ import (
 	"crypto/ed25519"
 
 	"github.com/risknet/risknet/internal/access/identity"
-	"github.com/risknet/risknet/ledger"
-	"github.com/risknet/risknet/node/config"
+	"github.com/risknet/risknet/node/base/config"
+	"github.com/risknet/risknet/store/ledger"
 )
 
 // LoadCredentials loads the CAs, a certificate and its private key from PEM files.

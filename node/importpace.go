@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/risknet/risknet/node/env"
+	"github.com/risknet/risknet/node/base/env"
 	"github.com/risknet/risknet/risk"
 )
 

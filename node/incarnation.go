@@ -12,7 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/risknet/risknet/node/env"
+	"github.com/risknet/risknet/node/base/env"
 	"github.com/risknet/risknet/risk"
 )
 

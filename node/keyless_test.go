@@ -7,8 +7,8 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/token"
 	"github.com/risknet/risknet/store"
-	"github.com/risknet/risknet/token"
 )
 
 // Identifiers are hashed into tokens with a secret key, which changes with each epoch. During a

@@ -10,8 +10,8 @@ import (
 
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/node/internal/newkey"
 	"github.com/risknet/risknet/node/serving"
+	"github.com/risknet/risknet/node/tasks/newkey"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
 )

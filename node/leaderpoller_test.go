@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/risknet/risknet/node/env"
+	"github.com/risknet/risknet/node/base/env"
 )
 
 // A node answers checks from a view of its data. It polls the leader for the commit index. The view

@@ -15,7 +15,7 @@ import (
 
 	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/testkit/await"
-	"github.com/risknet/risknet/node/config"
+	"github.com/risknet/risknet/node/base/config"
 )
 
 // The API port and the HTTP port each get 5,000 idle connections. The node must use little memory for

@@ -9,10 +9,10 @@ import (
 
 	"github.com/risknet/risknet/consensus"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/ledger"
-	"github.com/risknet/risknet/node/config"
-	"github.com/risknet/risknet/node/statemachine"
+	"github.com/risknet/risknet/node/base/config"
+	"github.com/risknet/risknet/node/replica/statemachine"
 	"github.com/risknet/risknet/store"
+	"github.com/risknet/risknet/store/ledger"
 )
 
 // errCannotReplay means that the raft log cannot replace the state. Other errors of a replay, such as

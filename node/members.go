@@ -12,7 +12,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/consensus"
 	"github.com/risknet/risknet/internal/problem/alarmkind"
-	"github.com/risknet/risknet/node/statemachine"
+	"github.com/risknet/risknet/node/replica/statemachine"
 	"github.com/risknet/risknet/risk"
 )
 

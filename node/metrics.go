@@ -10,8 +10,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus/collectors"
 
 	"github.com/risknet/risknet/check"
-	"github.com/risknet/risknet/node/alarms"
-	"github.com/risknet/risknet/node/internal/callers"
+	"github.com/risknet/risknet/node/replica/alarms"
+	"github.com/risknet/risknet/node/replica/callers"
 	"github.com/risknet/risknet/node/serving"
 	"github.com/risknet/risknet/risk"
 )

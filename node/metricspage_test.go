@@ -14,7 +14,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/risknet/risknet/docs"
-	"github.com/risknet/risknet/node/alarms"
+	"github.com/risknet/risknet/node/replica/alarms"
 )
 
 // alert is a rule in monitoring/alerts.yml.

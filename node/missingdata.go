@@ -10,14 +10,14 @@ import (
 
 	"github.com/risknet/risknet/consensus"
 	"github.com/risknet/risknet/internal/access/identity"
-	"github.com/risknet/risknet/internal/format/envelope"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/ledger"
-	"github.com/risknet/risknet/node/config"
-	"github.com/risknet/risknet/node/peerledger"
-	"github.com/risknet/risknet/node/statemachine"
+	"github.com/risknet/risknet/node/base/config"
+	"github.com/risknet/risknet/node/replica/peerledger"
+	"github.com/risknet/risknet/node/replica/statemachine"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
+	"github.com/risknet/risknet/store/envelope"
+	"github.com/risknet/risknet/store/ledger"
 )
 
 // MissingData describes commands that another node has and this node does not. A network that has

@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/risknet/risknet/ledger"
-	"github.com/risknet/risknet/node/peerledger"
+	"github.com/risknet/risknet/node/replica/peerledger"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/store/ledger"
 )
 
 // Two ledgers can diverge after a common prefix, for example if a network was recovered twice from

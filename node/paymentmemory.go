@@ -9,7 +9,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/internal/problem/alarmkind"
-	"github.com/risknet/risknet/node/env"
+	"github.com/risknet/risknet/node/base/env"
 )
 
 const (

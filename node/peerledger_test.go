@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/risknet/risknet/ledger"
-	"github.com/risknet/risknet/node/peerledger"
+	"github.com/risknet/risknet/node/replica/peerledger"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/store/ledger"
 )
 
 // ledgerTransport is an HTTP transport that serves the ledger of one node of a FakeCluster.

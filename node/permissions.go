@@ -13,12 +13,12 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/risknet/risknet/api/rpcerror"
 	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/internal/problem/rpcerror"
-	"github.com/risknet/risknet/node/env"
-	"github.com/risknet/risknet/node/wire"
+	"github.com/risknet/risknet/node/base/env"
+	"github.com/risknet/risknet/node/base/wire"
 	"github.com/risknet/risknet/store"
 )
 

@@ -11,9 +11,9 @@ import (
 	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/ledger"
-	"github.com/risknet/risknet/node/env"
+	"github.com/risknet/risknet/node/base/env"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/store/ledger"
 )
 
 // promiseTimeLimit is the time that a leader has to fulfill a promise.

@@ -13,7 +13,7 @@ import (
 
 	"github.com/risknet/risknet/consensus"
 	"github.com/risknet/risknet/internal/access/identity"
-	"github.com/risknet/risknet/node/statemachine"
+	"github.com/risknet/risknet/node/replica/statemachine"
 	"github.com/risknet/risknet/risk"
 )
 

@@ -4,7 +4,7 @@ import (
 	"log/slog"
 
 	"github.com/risknet/risknet/internal/problem/alarmkind"
-	"github.com/risknet/risknet/node/config"
+	"github.com/risknet/risknet/node/base/config"
 )
 
 // errRecordsCapped has no byte counts, because other members can read it.

@@ -7,7 +7,7 @@ import (
 	"net"
 
 	"github.com/risknet/risknet/internal/access/identity"
-	"github.com/risknet/risknet/node/config"
+	"github.com/risknet/risknet/node/base/config"
 	"github.com/risknet/risknet/node/serving"
 )
 

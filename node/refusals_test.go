@@ -16,7 +16,7 @@ import (
 
 	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/testkit/await"
-	"github.com/risknet/risknet/node/config"
+	"github.com/risknet/risknet/node/base/config"
 )
 
 func countRefusals(t *testing.T, env Environment, listener string, cause identity.RefusalCause) float64 {

@@ -17,12 +17,12 @@ import (
 
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/durable"
-	"github.com/risknet/risknet/ledger"
-	"github.com/risknet/risknet/node/config"
-	"github.com/risknet/risknet/node/env"
-	"github.com/risknet/risknet/node/peerledger"
+	"github.com/risknet/risknet/node/base/config"
+	"github.com/risknet/risknet/node/base/env"
+	"github.com/risknet/risknet/node/replica/peerledger"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
+	"github.com/risknet/risknet/store/ledger"
 )
 
 // If the network was restored from a backup that lacks some of a node's commands, an operator can

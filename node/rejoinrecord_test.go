@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/risknet/risknet/node/config"
+	"github.com/risknet/risknet/node/base/config"
 )
 
 // Each time a node's data is reset, the node begins a new, numbered incarnation. The number is

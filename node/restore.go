@@ -10,12 +10,12 @@ import (
 	"slices"
 	"time"
 
-	"github.com/risknet/risknet/internal/format/backup"
+	"github.com/risknet/risknet/api/backup"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/durable"
-	"github.com/risknet/risknet/node/config"
-	"github.com/risknet/risknet/node/internal/losses"
-	"github.com/risknet/risknet/node/system"
+	"github.com/risknet/risknet/internal/sys/system"
+	"github.com/risknet/risknet/node/base/config"
+	"github.com/risknet/risknet/node/controls/losses"
 	"github.com/risknet/risknet/store"
 )
 

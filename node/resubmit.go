@@ -13,9 +13,9 @@ import (
 	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/format/envelope"
-	"github.com/risknet/risknet/node/env"
+	"github.com/risknet/risknet/node/base/env"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/store/envelope"
 )
 
 // When the leader accepts a command, it promises the client that the command will appear in the

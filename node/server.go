@@ -19,13 +19,13 @@ import (
 	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/problem/alarmkind"
 	"github.com/risknet/risknet/internal/sys/cores"
-	"github.com/risknet/risknet/node/env"
-	"github.com/risknet/risknet/node/internal/conflicts"
-	"github.com/risknet/risknet/node/internal/countersync"
-	"github.com/risknet/risknet/node/internal/siblings"
-	"github.com/risknet/risknet/node/internal/subjectindex"
-	"github.com/risknet/risknet/node/registry"
+	"github.com/risknet/risknet/node/base/env"
+	"github.com/risknet/risknet/node/base/siblings"
+	"github.com/risknet/risknet/node/controls/countersync"
+	"github.com/risknet/risknet/node/history/subjectindex"
+	"github.com/risknet/risknet/node/replica/registry"
 	"github.com/risknet/risknet/node/serving"
+	"github.com/risknet/risknet/node/tasks/conflicts"
 )
 
 // apiHandshakeTimeout is longer than the handshake timeout on the other ports. After a node restarts,

@@ -8,7 +8,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/consensus"
 	"github.com/risknet/risknet/internal/problem/alarmkind"
-	"github.com/risknet/risknet/node/renewal"
+	"github.com/risknet/risknet/node/replica/renewal"
 	"github.com/risknet/risknet/risk"
 )
 

@@ -9,10 +9,10 @@ import (
 
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/consensus"
-	"github.com/risknet/risknet/node/alarms"
-	"github.com/risknet/risknet/node/config"
-	"github.com/risknet/risknet/node/env"
-	"github.com/risknet/risknet/node/system"
+	"github.com/risknet/risknet/internal/sys/system"
+	"github.com/risknet/risknet/node/base/config"
+	"github.com/risknet/risknet/node/base/env"
+	"github.com/risknet/risknet/node/replica/alarms"
 	"github.com/risknet/risknet/store"
 )
 

@@ -6,15 +6,15 @@ import (
 	"strings"
 	"time"
 
+	"github.com/risknet/risknet/api/rpcerror"
+	"github.com/risknet/risknet/api/stored"
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
-	"github.com/risknet/risknet/internal/payment"
-	"github.com/risknet/risknet/internal/payment/stored"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/internal/problem/rpcerror"
-	"github.com/risknet/risknet/node/answers"
-	"github.com/risknet/risknet/node/internal/checklog"
+	"github.com/risknet/risknet/node/history/answers"
+	"github.com/risknet/risknet/node/serving/checklog"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/payment"
 )
 
 // unverifiedTimeout keeps a node that is down from delaying a failed identity check for long.

@@ -8,8 +8,8 @@ import (
 	"path/filepath"
 
 	"github.com/risknet/risknet/check"
-	"github.com/risknet/risknet/node/config"
-	"github.com/risknet/risknet/node/velocity"
+	"github.com/risknet/risknet/node/base/config"
+	"github.com/risknet/risknet/node/controls/velocity"
 )
 
 const (

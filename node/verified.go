@@ -7,13 +7,13 @@ import (
 	"strings"
 	"time"
 
+	"github.com/risknet/risknet/api/stored"
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/check/verification"
 	"github.com/risknet/risknet/internal/access/identity"
-	"github.com/risknet/risknet/internal/payment/stored"
-	"github.com/risknet/risknet/internal/payment/verification"
-	"github.com/risknet/risknet/node/answers"
-	"github.com/risknet/risknet/node/internal/checklog"
+	"github.com/risknet/risknet/node/history/answers"
+	"github.com/risknet/risknet/node/serving/checklog"
 	"github.com/risknet/risknet/risk"
 )
 

@@ -4,8 +4,8 @@ import (
 	"math/bits"
 	"slices"
 
-	"github.com/risknet/risknet/internal/payment/duty"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/duty"
 )
 
 // Evidence is one listing, as rules see it. See [Facts.AddEvidence].

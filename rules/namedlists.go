@@ -9,8 +9,8 @@ import (
 	"cel.dev/cel-go/common/operators"
 	"go.yaml.in/yaml/v3"
 
-	"github.com/risknet/risknet/internal/format/listname"
 	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/risk/listname"
 )
 
 // An own rule reads the institution's named lists, as in "vip" in payee.lists. No other form is allowed, so the

@@ -13,8 +13,8 @@ import (
 	"cel.dev/cel-go/common/types"
 
 	"github.com/risknet/risknet/internal/i18n"
-	"github.com/risknet/risknet/internal/payment/duty"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/duty"
 )
 
 // Warning describes a rule that compiles, but probably does not do what its author wants. Nodes run

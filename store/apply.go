@@ -8,12 +8,12 @@ import (
 
 	"github.com/dgraph-io/badger/v4"
 
-	"github.com/risknet/risknet/fault"
-	"github.com/risknet/risknet/internal/format/envelope"
-	"github.com/risknet/risknet/internal/listing/listinghint"
 	"github.com/risknet/risknet/internal/sys/cores"
-	"github.com/risknet/risknet/ledger"
+	"github.com/risknet/risknet/internal/sys/fault"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/listinghint"
+	"github.com/risknet/risknet/store/envelope"
+	"github.com/risknet/risknet/store/ledger"
 )
 
 // Kind is the kind of a log entry.

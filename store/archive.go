@@ -13,7 +13,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/risknet/risknet/fault"
+	"github.com/risknet/risknet/internal/sys/fault"
 	"github.com/risknet/risknet/internal/sys/pace"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store/lthash"

@@ -6,7 +6,7 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/risknet/risknet/ledger"
+	"github.com/risknet/risknet/store/ledger"
 )
 
 // Chunk has consecutive leaves of the ledger, for a replica that has got its state from an image,

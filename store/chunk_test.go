@@ -10,7 +10,7 @@ import (
 	"golang.org/x/sync/errgroup"
 	"pgregory.net/rapid"
 
-	"github.com/risknet/risknet/ledger"
+	"github.com/risknet/risknet/store/ledger"
 )
 
 // fetch copies the older ledger from one replica to another, in the form in which nodes send it.

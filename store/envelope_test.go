@@ -4,8 +4,8 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/risknet/risknet/internal/format/envelope"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/store/envelope"
 )
 
 // compressEntries returns the entries with their large commands in envelopes.

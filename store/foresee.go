@@ -6,8 +6,8 @@ import (
 
 	"github.com/dgraph-io/badger/v4"
 
-	"github.com/risknet/risknet/internal/format/envelope"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/store/envelope"
 	"github.com/risknet/risknet/store/lthash"
 )
 

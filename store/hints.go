@@ -6,9 +6,9 @@ import (
 
 	"github.com/dgraph-io/badger/v4"
 
-	"github.com/risknet/risknet/internal/listing/listinghint"
 	"github.com/risknet/risknet/internal/sys/pace"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/listinghint"
 )
 
 // changedHints returns a hint for each element of [TransactionChanges.Linked]. It must run before the commit, while

@@ -19,10 +19,10 @@ import (
 	"github.com/dgraph-io/badger/v4"
 	"github.com/klauspost/compress/s2"
 
-	"github.com/risknet/risknet/fault"
+	"github.com/risknet/risknet/internal/sys/fault"
 	"github.com/risknet/risknet/internal/sys/pace"
-	"github.com/risknet/risknet/ledger"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/store/ledger"
 )
 
 // An image is a Raft snapshot. It contains the whole state, but only the last entry (leaf) of the

@@ -12,8 +12,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/risknet/risknet/internal/sys/cores"
-	"github.com/risknet/risknet/ledger"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/store/ledger"
 	"github.com/risknet/risknet/store/lthash"
 	"github.com/risknet/risknet/store/sst"
 )

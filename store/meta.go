@@ -7,8 +7,8 @@ import (
 	"fmt"
 	"maps"
 
-	"github.com/risknet/risknet/ledger"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/store/ledger"
 	"github.com/risknet/risknet/store/lthash"
 )
 

@@ -6,8 +6,8 @@ import (
 	"github.com/dgraph-io/badger/v4"
 
 	"github.com/risknet/risknet/internal/format/packcodec"
-	"github.com/risknet/risknet/ledger"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/store/ledger"
 )
 
 // The ledger is a Merkle tree whose leaves are commands. Leaves are never deleted, and most are

@@ -7,8 +7,8 @@ import (
 
 	"github.com/dgraph-io/badger/v4"
 
-	"github.com/risknet/risknet/fault"
-	"github.com/risknet/risknet/ledger"
+	"github.com/risknet/risknet/internal/sys/fault"
+	"github.com/risknet/risknet/store/ledger"
 )
 
 // ErrNotHeld means that this replica does not have the requested leaves. Ask another replica, or

@@ -14,9 +14,9 @@ import (
 	"github.com/dgraph-io/badger/v4"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/risknet/risknet/fault"
 	"github.com/risknet/risknet/internal/sys/cores"
 	"github.com/risknet/risknet/internal/sys/durable"
+	"github.com/risknet/risknet/internal/sys/fault"
 	"github.com/risknet/risknet/risk"
 )
 

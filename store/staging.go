@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"sync"
 
-	"github.com/risknet/risknet/fault"
+	"github.com/risknet/risknet/internal/sys/fault"
 	"github.com/risknet/risknet/risk"
 )
 

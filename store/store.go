@@ -12,8 +12,8 @@ import (
 
 	"github.com/dgraph-io/badger/v4"
 
-	"github.com/risknet/risknet/fault"
 	"github.com/risknet/risknet/internal/sys/durable"
+	"github.com/risknet/risknet/internal/sys/fault"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store/compactiongate"
 	"github.com/risknet/risknet/store/lthash"

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/risknet/risknet/ledger"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/store/ledger"
 )
 
 func TestTheLifeOfAListing(t *testing.T) {

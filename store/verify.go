@@ -9,8 +9,8 @@ import (
 	"github.com/dgraph-io/badger/v4"
 
 	"github.com/risknet/risknet/internal/sys/pace"
-	"github.com/risknet/risknet/ledger"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/store/ledger"
 	"github.com/risknet/risknet/store/lthash"
 )
 

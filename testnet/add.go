@@ -13,13 +13,13 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/enrol"
 	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/settings"
+	"github.com/risknet/risknet/jobs/enrol"
 	"github.com/risknet/risknet/node"
-	"github.com/risknet/risknet/node/config"
+	"github.com/risknet/risknet/node/base/config"
 	"github.com/risknet/risknet/risk"
-	"github.com/risknet/risknet/settings"
 )
 
 // Added describes a node that was added to a running network.

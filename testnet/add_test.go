@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/enrol"
+	"github.com/risknet/risknet/jobs/enrol"
 	"github.com/risknet/risknet/risk"
 )
 

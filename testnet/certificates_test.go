@@ -20,7 +20,7 @@ import (
 	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/testkit/await"
 	"github.com/risknet/risknet/node"
-	"github.com/risknet/risknet/node/config"
+	"github.com/risknet/risknet/node/base/config"
 	"github.com/risknet/risknet/risk"
 )
 

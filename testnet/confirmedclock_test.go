@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/node"
-	"github.com/risknet/risknet/node/config"
+	"github.com/risknet/risknet/node/base/config"
 )
 
 // All clocks jump together, so the followers confirm the leader's clock, and the leader theirs.

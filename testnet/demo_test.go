@@ -14,9 +14,9 @@ import (
 	"time"
 	"unicode"
 
-	"github.com/risknet/risknet/explain"
-	replaying "github.com/risknet/risknet/internal/backtest/simulation"
-	"github.com/risknet/risknet/node/config"
+	replaying "github.com/risknet/risknet/jobs/backtest/simulation"
+	"github.com/risknet/risknet/jobs/explain"
+	"github.com/risknet/risknet/node/base/config"
 )
 
 const figuresInEnglish = `

@@ -9,12 +9,12 @@ import (
 	"github.com/jedib0t/go-pretty/v6/table"
 	"github.com/jedib0t/go-pretty/v6/text"
 
-	"github.com/risknet/risknet/explain"
-	"github.com/risknet/risknet/internal/backtest/history"
-	replaying "github.com/risknet/risknet/internal/backtest/simulation"
 	"github.com/risknet/risknet/internal/i18n"
-	"github.com/risknet/risknet/internal/payment/scorecard"
-	"github.com/risknet/risknet/internal/sample/demostory"
+	"github.com/risknet/risknet/jobs/backtest/history"
+	replaying "github.com/risknet/risknet/jobs/backtest/simulation"
+	"github.com/risknet/risknet/jobs/demostory"
+	"github.com/risknet/risknet/jobs/explain"
+	"github.com/risknet/risknet/jobs/scorecard"
 	"github.com/risknet/risknet/risk"
 )
 

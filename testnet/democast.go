@@ -3,7 +3,7 @@ package testnet
 import (
 	"cmp"
 
-	"github.com/risknet/risknet/internal/sample/demostory"
+	"github.com/risknet/risknet/jobs/demostory"
 )
 
 // The profiles of the story's members. A member without a node is a guest at the hub's node.

@@ -8,8 +8,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/figures"
-	"github.com/risknet/risknet/internal/sample/demostory"
+	"github.com/risknet/risknet/jobs/demostory"
+	"github.com/risknet/risknet/risk/figures"
 )
 
 // closePastDays submits the daily payment totals ("closes the days") since the start of last month,

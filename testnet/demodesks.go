@@ -6,11 +6,11 @@ import (
 	"strings"
 	"time"
 
+	"github.com/risknet/risknet/api/partner"
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/i18n"
-	"github.com/risknet/risknet/internal/sample/demostory"
-	"github.com/risknet/risknet/partner"
+	"github.com/risknet/risknet/jobs/demostory"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules/industry"
 )

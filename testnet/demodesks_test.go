@@ -14,8 +14,8 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/internal/sample/demostory"
 	"github.com/risknet/risknet/internal/testkit/await"
+	"github.com/risknet/risknet/jobs/demostory"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules/industry"
 )

@@ -13,10 +13,10 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/internal/sample/demostory"
+	"github.com/risknet/risknet/jobs/demostory"
+	"github.com/risknet/risknet/jobs/explain"
 	"github.com/risknet/risknet/node"
 	"github.com/risknet/risknet/risk"
 )

@@ -10,8 +10,8 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/internal/sample/demostory"
-	"github.com/risknet/risknet/node/config"
+	"github.com/risknet/risknet/jobs/demostory"
+	"github.com/risknet/risknet/node/base/config"
 	"github.com/risknet/risknet/risk"
 )
 

@@ -3,11 +3,11 @@ package testnet
 import (
 	"time"
 
-	"github.com/risknet/risknet/internal/payment"
-	"github.com/risknet/risknet/internal/payment/blame"
-	"github.com/risknet/risknet/internal/payment/payers"
-	"github.com/risknet/risknet/internal/sample/demostory"
+	"github.com/risknet/risknet/api/payers"
+	"github.com/risknet/risknet/jobs/demostory"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/blame"
+	"github.com/risknet/risknet/risk/payment"
 )
 
 // story is what has become of the payments so far.

@@ -10,7 +10,7 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/listing/onboarding"
-	"github.com/risknet/risknet/internal/sample/demostory"
+	"github.com/risknet/risknet/jobs/demostory"
 	"github.com/risknet/risknet/risk"
 )
 

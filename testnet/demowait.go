@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/node/config"
+	"github.com/risknet/risknet/jobs/explain"
+	"github.com/risknet/risknet/node/base/config"
 )
 
 // The demo's waits have no deadline, because the machine may be arbitrarily slow. They continue as

@@ -25,7 +25,7 @@ import (
 	"github.com/risknet/risknet/internal/testkit/await"
 	"github.com/risknet/risknet/internal/testkit/quicktests"
 	"github.com/risknet/risknet/node"
-	"github.com/risknet/risknet/node/config"
+	"github.com/risknet/risknet/node/base/config"
 	"github.com/risknet/risknet/node/serving"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules/industry"

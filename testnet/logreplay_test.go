@@ -10,10 +10,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/risknet/risknet/ledger"
 	"github.com/risknet/risknet/node"
-	"github.com/risknet/risknet/node/config"
+	"github.com/risknet/risknet/node/base/config"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/store/ledger"
 )
 
 // shortLog makes nodes truncate their logs after a few entries.

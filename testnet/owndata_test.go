@@ -15,9 +15,9 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/protobuf/types/known/emptypb"
 
+	"github.com/risknet/risknet/api/backup"
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/access/identity"
-	"github.com/risknet/risknet/internal/format/backup"
 	"github.com/risknet/risknet/node"
 )
 

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/node"
-	"github.com/risknet/risknet/node/config"
+	"github.com/risknet/risknet/node/base/config"
 )
 
 // An isolated node must fail /readyz, so that load balancers avoid it. It must still pass /livez,

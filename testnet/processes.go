@@ -18,7 +18,7 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/problem/readiness"
-	"github.com/risknet/risknet/settings"
+	"github.com/risknet/risknet/internal/settings"
 )
 
 const stateFile = "testnet.json"

@@ -1,5 +1,5 @@
 // Command openapi is a protoc plugin. It writes an OpenAPI 3.1 description of the unary methods
-// that a node serves as JSON over HTTP; see package node/connect.
+// that a node serves as JSON over HTTP; see package node/serving/connect.
 package main
 
 import (

@@ -3,7 +3,7 @@ package apiv1
 import (
 	"slices"
 
-	"github.com/risknet/risknet/internal/payment/outcome"
+	"github.com/risknet/risknet/risk/outcome"
 )
 
 // IsAuthorizationResult reports whether result is the outcome of a payment's authorization. All other

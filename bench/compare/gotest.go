@@ -23,13 +23,13 @@ func goTestTrials(o options) []trial {
 		goTestTrial(0, "./check -run - -bench OwnRules", []printedFigure{
 			{"own-rules", "µs", `100-rules-20-facts.*?# ns/op`, 1e-3},
 		}),
-		goTestTrial(1, "./node/lookback -run - -bench AmongFiveMillion -benchtime 1x", []printedFigure{
+		goTestTrial(1, "./node/history/lookback -run - -bench AmongFiveMillion -benchtime 1x", []printedFigure{
 			{"recorded-bytes", "bytes", `# B/check`, 1},
 			{"recorded-alerts", "s", `# ms/alerts`, 1e-3},
 			{"recorded-look-up", "ms", `# ms/look-up`, 1},
 			{"recorded-search", "s", `# ms/full-search`, 1e-3},
 		}),
-		goTestTrial(slowTrialRuns, "./node/trials -run - -bench Trial -benchtime 1x", []printedFigure{
+		goTestTrial(slowTrialRuns, "./node/history/trials -run - -bench Trial -benchtime 1x", []printedFigure{
 			{"trial", "s", `# cpu-s/op`, 1},
 		}),
 		goTestTrial(1, fmt.Sprintf("./store -run - -bench SmallImports -benchtime %dx", reports), []printedFigure{
@@ -39,7 +39,7 @@ func goTestTrials(o options) []trial {
 			{"night-unchanged", "bytes", `/unchanged\n.*?# bytes for each`, 1},
 			{"night-changed", "bytes", `_is_replaced\n.*?# bytes for each`, 1},
 		}),
-		goTestTrial(1, fmt.Sprintf("./audit -run - -bench Growth/commands=%d -benchtime 1x", auditedCommands), []printedFigure{
+		goTestTrial(1, fmt.Sprintf("./jobs/audit -run - -bench Growth/commands=%d -benchtime 1x", auditedCommands), []printedFigure{
 			{"audit-first", "s", `# first-µs/command`, auditedCommands * 1e-6},
 			{"audit-next", "s", `# next-day-ms`, 1e-3},
 		}),

@@ -14,7 +14,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/internal/sample/benchload"
+	"github.com/risknet/risknet/client/benchload"
 )
 
 // Both nodes need 1 s for each turn, 3 s for a save, and 1 s for 32 s of idling. Only the release's save falls into a turn.

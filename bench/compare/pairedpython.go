@@ -10,7 +10,7 @@ import (
 	"strconv"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/sample/benchload"
+	"github.com/risknet/risknet/client/benchload"
 	"github.com/risknet/risknet/internal/testkit/releases"
 )
 

@@ -19,7 +19,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/internal/sample/benchload"
+	"github.com/risknet/risknet/client/benchload"
 )
 
 // pairedSide is the node of one version. Its connections stay open between the turns.

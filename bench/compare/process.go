@@ -12,7 +12,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/risknet/risknet/node/system"
+	"github.com/risknet/risknet/internal/sys/system"
 )
 
 // writeMembers writes members from one number up to another, one a line.

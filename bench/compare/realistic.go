@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/internal/sample/benchload"
+	"github.com/risknet/risknet/client/benchload"
 	"github.com/risknet/risknet/rules/industry"
 )
 

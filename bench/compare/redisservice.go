@@ -16,7 +16,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/internal/sample/benchload"
+	"github.com/risknet/risknet/client/benchload"
 )
 
 // Instead of risknet, an institution could build a service on Redis. These rows send Redis the commands that such a

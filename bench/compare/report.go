@@ -13,7 +13,7 @@ import (
 	"strings"
 	"text/template"
 
-	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/jobs/explain"
 )
 
 //go:embed page.tmpl

@@ -11,7 +11,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/internal/payment/outcome"
+	"github.com/risknet/risknet/risk/outcome"
 )
 
 // The soak sends three times --million whole payments through a member's two nodes, which take turns. The member

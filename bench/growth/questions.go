@@ -15,8 +15,8 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/consensus"
-	"github.com/risknet/risknet/node/config"
-	"github.com/risknet/risknet/node/wire"
+	"github.com/risknet/risknet/node/base/config"
+	"github.com/risknet/risknet/node/base/wire"
 )
 
 // These times are those of a node.

@@ -21,7 +21,7 @@ import (
 
 	"github.com/risknet/risknet/consensus"
 	"github.com/risknet/risknet/internal/sys/socketwait"
-	"github.com/risknet/risknet/node/config"
+	"github.com/risknet/risknet/node/base/config"
 )
 
 func serverName(i int) string { return fmt.Sprintf("s%d", i) }

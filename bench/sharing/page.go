@@ -7,7 +7,7 @@ import (
 	"slices"
 	"text/template"
 
-	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/jobs/explain"
 )
 
 //go:embed page.tmpl

@@ -12,8 +12,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/risknet/risknet/internal/payment/scorecard"
-	"github.com/risknet/risknet/internal/sample/demostory"
+	"github.com/risknet/risknet/jobs/demostory"
+	"github.com/risknet/risknet/jobs/scorecard"
 )
 
 const (

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/risknet/risknet/token"
+	"github.com/risknet/risknet/risk/token"
 )
 
 var (

@@ -3,7 +3,7 @@ package listfile
 import (
 	"slices"
 
-	"github.com/risknet/risknet/internal/payment/outcome"
+	"github.com/risknet/risknet/risk/outcome"
 )
 
 // A report of disputes has a row for each step. A dispute that was won, or is still open, shows neither that the

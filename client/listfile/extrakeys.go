@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/risknet/risknet/client/mask"
 	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/risk/mask"
 )
 
 // A JSON line may have keys that are not fields. They are ignored and reported, like unused columns.

@@ -5,10 +5,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/risknet/risknet/client/mask"
-	"github.com/risknet/risknet/internal/payment/outcome"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/token"
+	"github.com/risknet/risknet/risk/mask"
+	"github.com/risknet/risknet/risk/outcome"
+	"github.com/risknet/risknet/risk/token"
 )
 
 // A file of frauds or chargebacks is often an export of payments. Its column 交易结果 then says only how the

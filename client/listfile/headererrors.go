@@ -5,8 +5,8 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/risknet/risknet/client/mask"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/risk/mask"
 )
 
 // If a file lacks its header, the reader takes a row of data for it. So these errors never repeat a

@@ -4,7 +4,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/risknet/risknet/internal/payment/outcome"
+	"github.com/risknet/risknet/risk/outcome"
 )
 
 // A label says whether a row is fraud. It is a yes or no, or a payment result such as Chargeback.

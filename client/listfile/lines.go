@@ -10,7 +10,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/textform"
+	"github.com/risknet/risknet/internal/textform"
 )
 
 // maxLineBytes is the maximum length of a line. A longer line is rejected, and the reader continues

@@ -7,7 +7,7 @@ import (
 	"unicode"
 
 	"github.com/risknet/risknet/risk"
-	"github.com/risknet/risknet/token"
+	"github.com/risknet/risknet/risk/token"
 )
 
 // The name of a person or company is an identifier only with the prefix "name/". The reader adds

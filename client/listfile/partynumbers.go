@@ -9,7 +9,7 @@ import (
 
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
-	"github.com/risknet/risknet/token"
+	"github.com/risknet/risknet/risk/token"
 )
 
 // numberType is the type of an official number. It is either a register, such as a tax register, or

@@ -8,7 +8,7 @@ import (
 
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/textform"
+	"github.com/risknet/risknet/internal/textform"
 )
 
 // openSheet opens the named sheet. If name is empty, it opens the first visible sheet that contains

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/risknet/risknet/client/mask"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/risk/mask"
 )
 
 // Span is the interval that a date or time denotes, in Unix milliseconds. First and Last are

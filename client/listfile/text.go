@@ -10,7 +10,7 @@ import (
 	"golang.org/x/text/transform"
 
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/textform"
+	"github.com/risknet/risknet/internal/textform"
 )
 
 // detectionBytes is the number of bytes used to detect a file's encoding. A later line in a

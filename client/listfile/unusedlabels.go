@@ -4,8 +4,8 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/risknet/risknet/internal/payment/outcome"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/risk/outcome"
 )
 
 // A file of outcomes without results is a list of frauds. If it has results under a title that the reader

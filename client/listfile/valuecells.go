@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/risknet/risknet/risk"
-	"github.com/risknet/risknet/token"
+	"github.com/risknet/risknet/risk/token"
 )
 
 // A title may have any prefix before a dot, as in user.email. So the domain shop.link also reads as

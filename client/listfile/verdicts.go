@@ -3,7 +3,7 @@ package listfile
 import (
 	"regexp"
 
-	"github.com/risknet/risknet/token"
+	"github.com/risknet/risknet/risk/token"
 )
 
 // The titles and words with which a table approves or refuses a removal; see notices.go.

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/risk"
-	"github.com/risknet/risknet/token"
+	"github.com/risknet/risknet/risk/token"
 )
 
 func TestManualSelectsThePaymentsOfAffectedPayees(t *testing.T) {

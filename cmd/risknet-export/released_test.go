@@ -2,7 +2,7 @@
 
 package main
 
-// released/freeze compiles this file into the tree of a release, so it must not use other test files.
+// testnet/released/freeze compiles this file into the tree of a release, so it must not use other test files.
 
 import (
 	"encoding/binary"
@@ -30,7 +30,7 @@ const namesFile = "export.txt"
 
 func TestReleasedNamesStillExist(t *testing.T) {
 	current := publicNames(t)
-	for _, path := range requireFiles(t, "../../released/*/"+namesFile) {
+	for _, path := range requireFiles(t, "../../testnet/released/*/"+namesFile) {
 		text, err := os.ReadFile(path)
 		requireNoError(t, err)
 		for line := range strings.Lines(string(text)) {
@@ -45,7 +45,7 @@ func TestReleasedNamesStillExist(t *testing.T) {
 func TestFreeze(t *testing.T) {
 	dir := os.Getenv("RISKNET_FREEZE")
 	if dir == "" {
-		t.Skip("run released/freeze to record a release")
+		t.Skip("run testnet/released/freeze to record a release")
 	}
 	text := strings.Join(publicNames(t), "\n") + "\n"
 	requireNoError(t, os.WriteFile(filepath.Join(dir, namesFile), []byte(text), 0o644))

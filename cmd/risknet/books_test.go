@@ -17,12 +17,12 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/figures"
-	"github.com/risknet/risknet/internal/desk/desktest"
-	"github.com/risknet/risknet/internal/payment/scorecard"
 	"github.com/risknet/risknet/internal/testkit/await"
-	"github.com/risknet/risknet/node/config"
+	"github.com/risknet/risknet/jobs/scorecard"
+	"github.com/risknet/risknet/node/base/config"
+	"github.com/risknet/risknet/risk/figures"
 	"github.com/risknet/risknet/testnet"
+	"github.com/risknet/risknet/testnet/desktest"
 )
 
 var booksSeed = flag.Uint64("books-seed", 1, "seed of TestEveryFigureMatchesTheBooks")

@@ -21,9 +21,9 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/internal/desk/desktest"
 	"github.com/risknet/risknet/internal/testkit/await"
 	"github.com/risknet/risknet/testnet"
+	"github.com/risknet/risknet/testnet/desktest"
 )
 
 var finalSeed = flag.Uint64("final-seed", 1, "seed of TestOwnScreensShowWhatTheCallersReceived")

@@ -16,8 +16,8 @@ import (
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console"
-	"github.com/risknet/risknet/internal/desk/desktest"
 	"github.com/risknet/risknet/internal/testkit/await"
+	"github.com/risknet/risknet/testnet/desktest"
 )
 
 // frontEndJob is one request, for each front end that offers its job.

@@ -20,7 +20,7 @@ import (
 	"github.com/risknet/risknet/testnet"
 )
 
-// newRootCommand has this name because released/freeze runs released_test.go in the trees of releases.
+// newRootCommand has this name because testnet/released/freeze runs released_test.go in the trees of releases.
 var newRootCommand = root.NewCommand
 
 func TestMain(m *testing.M) {

@@ -18,17 +18,17 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/internal/desk"
-	"github.com/risknet/risknet/internal/desk/signin"
+	"github.com/risknet/risknet/console/desk"
+	"github.com/risknet/risknet/console/desk/signin"
 	"github.com/risknet/risknet/node"
-	"github.com/risknet/risknet/node/config"
+	"github.com/risknet/risknet/node/base/config"
 )
 
 // releasedFiles returns the contents of the named file for every release, keyed by path. Each
 // subdirectory of released/ lists the commands, settings and other public names of one release.
 func releasedFiles(t *testing.T, name string) map[string]string {
 	t.Helper()
-	files, err := filepath.Glob("../../released/*/" + name)
+	files, err := filepath.Glob("../../testnet/released/*/" + name)
 	if err != nil || len(files) == 0 {
 		t.Fatalf("no release has a %s: %v", name, err)
 	}
@@ -324,11 +324,11 @@ func findInSource(t *testing.T, pattern string) (list []string) {
 	return slices.Compact(list)
 }
 
-// TestFreeze writes the reference files for the tests above. The script released/freeze runs it.
+// TestFreeze writes the reference files for the tests above. The script testnet/released/freeze runs it.
 func TestFreeze(t *testing.T) {
 	dir := os.Getenv("RISKNET_FREEZE")
 	if dir == "" {
-		t.Skip("run released/freeze to record a release")
+		t.Skip("run testnet/released/freeze to record a release")
 	}
 	namesByFile := publicNames(t)
 	namesByFile["commands.txt"] = listCommands(newRootCommand())

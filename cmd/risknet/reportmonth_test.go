@@ -14,7 +14,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/internal/backtest/simulation"
+	"github.com/risknet/risknet/jobs/backtest/simulation"
 	"github.com/risknet/risknet/risk"
 )
 

@@ -20,10 +20,10 @@ import (
 	"github.com/risknet/risknet/cmd/risknet/internal/hold"
 	"github.com/risknet/risknet/cmd/risknet/internal/report"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
-	"github.com/risknet/risknet/internal/backtest/history"
 	"github.com/risknet/risknet/internal/testkit/tables"
+	"github.com/risknet/risknet/jobs/backtest/history"
 	"github.com/risknet/risknet/risk"
-	"github.com/risknet/risknet/token"
+	"github.com/risknet/risknet/risk/token"
 )
 
 // tableReader describes how a command reads tables, with a valid example.

@@ -14,7 +14,7 @@ var englishThatIsData = map[string][]string{
 		"A document of identity, and what shows that the report is wrong.",
 		"The institution that showed you this notice; it passes the request on to the one that reported.",
 	},
-	"node/alarms/kinds.go": {
+	"node/replica/alarms/kinds.go": {
 		"does not answer, and said last",
 		"not ready: ",
 		"damage: a listed ",
@@ -64,21 +64,21 @@ var englishThatIsData = map[string][]string{
 		"reporter: is missing in node.yaml",
 		"token_keys: the key of epoch",
 	},
-	"node/answers/outcomes.go":  {" cannot be reached"}, // the Java library looks for it
-	"node/answers/service.go":   {"this node keeps no decisions; set decisions.keep and decisions.bytes in node.yaml"},
-	"node/trials/anonymizer.go": {`"a node"`},
-	"node/serving/answer.go":    {"scopes_version: "},
-	"node/wire/codec.go":        {"fields that this node does not know"},
-	"node/commands.go":          {"; send the same bytes again"},
-	"node/peers.go":             {"; send the same bytes again"},
+	"node/history/answers/outcomes.go":  {" cannot be reached"}, // the Java library looks for it
+	"node/history/answers/service.go":   {"this node keeps no decisions; set decisions.keep and decisions.bytes in node.yaml"},
+	"node/history/trials/anonymizer.go": {`"a node"`},
+	"node/serving/answer.go":            {"scopes_version: "},
+	"node/base/wire/codec.go":           {"fields that this node does not know"},
+	"node/commands.go":                  {"; send the same bytes again"},
+	"node/peers.go":                     {"; send the same bytes again"},
 	"node/serving/payment.go": {
 		"%d is in the year",
 		"%s is more than a day ahead of this node's clock (%s)",
 	},
-	"node/decisions/outcomes.go": {"at_ms: %d is not a time in the past"},
-	"node/rulesoff.go":           {"the hub has turned rule %s off until %s: "},
-	"consensus/transport.go":     {"the entry is not admitted"},
-	"partner/hold.go":            {"id: no money is held yet"},
+	"node/serving/decisions/outcomes.go": {"at_ms: %d is not a time in the past"},
+	"node/rulesoff.go":                   {"the hub has turned rule %s off until %s: "},
+	"consensus/transport.go":             {"the entry is not admitted"},
+	"api/partner/hold.go":                {"id: no money is held yet"},
 }
 
 func TestEnglishThatIsDataIsUnchanged(t *testing.T) {

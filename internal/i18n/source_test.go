@@ -59,12 +59,12 @@ var translatingCalls = map[string][]int{
 	"cli.Tr": {0}, "cli.Usagef": {0}, "cli.Printf": {1},
 	"cli.Note": {1}, "cli.Confirm": {2}, "cli.RequireProtocol": {3},
 	"console:newMenuEntry": {0}, "console:addSource": {0},
-	"explain:.addEffect": {0}, "explain:add": {0}, "explain:addChange": {1},
+	"jobs/explain:.addEffect": {0}, "jobs/explain:add": {0}, "jobs/explain:addChange": {1},
 	"rules:c.errorAt": {2}, "rules:reader.errorAt": {1}, "rules:.addProblem": {2}, "rules:.requiredField": {3},
 	"rules:c.report": {0}, "rules:n.report": {1}, "rules:.warn": {1},
 	"rules:flag": {1}, "rules:num": {1},
-	"escrow:write": {0}, "partner:write": {0}, "store:leafErrorf": {0}, "fields:labelled": {2}, "fields:enumValue": {1}, "fields:chineseLabel": {0},
-	"settings:errorAt": {1}, "token:newIdentifierError": {0},
+	"api/escrow:write": {0}, "api/partner:write": {0}, "store:leafErrorf": {0}, "jobs/fields:labelled": {2}, "jobs/fields:enumValue": {1}, "jobs/fields:chineseLabel": {0},
+	"internal/settings:errorAt": {1}, "risk/token:newIdentifierError": {0},
 	"node/serving:newFieldError": {1},
 	"testnet:.printStep":         {0}, "testnet:.printLine": {0},
 }
@@ -114,7 +114,7 @@ func (s *source) addCall(folder, place string, call *ast.CallExpr) {
 		if text, isConstant := constantText(call.Args[index]); isConstant {
 			key := KeyOf(text)
 			key.Context = strings.TrimSpace(key.Context + " " + context)
-			s.uses = append(s.uses, use{key, place, args, folder == "fields" && slices.Contains(labelCalls, name)})
+			s.uses = append(s.uses, use{key, place, args, folder == "jobs/fields" && slices.Contains(labelCalls, name)})
 			s.literals[key] = true
 		}
 	}

@@ -7,7 +7,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
-	"github.com/risknet/risknet/node/wire"
+	"github.com/risknet/risknet/node/base/wire"
 	"github.com/risknet/risknet/risk"
 )
 

@@ -3,7 +3,7 @@ package serving
 import (
 	"testing"
 
-	"github.com/risknet/risknet/node/config"
+	"github.com/risknet/risknet/node/base/config"
 	"github.com/risknet/risknet/risk"
 )
 

@@ -12,10 +12,10 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/internal/access/identity"
-	"github.com/risknet/risknet/internal/testkit/ledgertest"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/token"
 	"github.com/risknet/risknet/store"
-	"github.com/risknet/risknet/token"
+	"github.com/risknet/risknet/store/ledgertest"
 )
 
 // nodeCaller belongs to the institution that runs the node. otherCaller belongs to another institution.

@@ -9,11 +9,11 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/grpc/tap"
 
+	"github.com/risknet/risknet/api/rpcerror"
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/internal/problem/rpcerror"
-	"github.com/risknet/risknet/node/wire"
+	"github.com/risknet/risknet/node/base/wire"
 )
 
 // maxBatch is the maximum number of checks in one message.

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/risknet/risknet/risk"
-	"github.com/risknet/risknet/token"
+	"github.com/risknet/risknet/risk/token"
 )
 
 func TestContainsPersonalIdentifier(t *testing.T) {
@@ -14,7 +14,7 @@ func TestContainsPersonalIdentifier(t *testing.T) {
 		"called 138 0013 8000, no answer":     true,
 		"card 4111-1111-1111-1111.":           true,
 		"mail to li.ming@example.com":         true,
-		"号码13800138000已停机":                    false, // no space before the number; only package client/mask finds it
+		"号码13800138000已停机":                    false, // no space before the number; only package risk/mask finds it
 		"case 2026-12-22 10:02, dispute 4853": false,
 		"ARN 74537604221222222222222":         false,
 		"called 13*******00":                  false,

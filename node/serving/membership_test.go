@@ -13,10 +13,10 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/check"
-	"github.com/risknet/risknet/internal/testkit/ledgertest"
 	"github.com/risknet/risknet/internal/testkit/tier"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
+	"github.com/risknet/risknet/store/ledgertest"
 )
 
 // membershipWorld is a store with a checker that follows it, as in a node.

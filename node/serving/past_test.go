@@ -8,8 +8,8 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
-	"github.com/risknet/risknet/node/decisions"
-	"github.com/risknet/risknet/node/internal/checklog"
+	"github.com/risknet/risknet/node/serving/checklog"
+	"github.com/risknet/risknet/node/serving/decisions"
 )
 
 // The rules show in the advice how many other payments of the merchant a check sees.

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/risknet/risknet/api/rpcerror"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/internal/problem/rpcerror"
 	"github.com/risknet/risknet/risk"
 )
 

@@ -2,12 +2,12 @@ package serving
 
 import (
 	"github.com/risknet/risknet/check"
-	"github.com/risknet/risknet/internal/payment"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/payment"
 )
 
 // PaymentCounter counts checks, so that the node can notice an unusually high share of stopped
-// ones; see [github.com/risknet/risknet/node/usual]. Retries and all phases count, so the result is
+// ones; see [github.com/risknet/risknet/node/history/usual]. Retries and all phases count, so the result is
 // not a number of payments. Its methods run during checks, so they must not take locks.
 type PaymentCounter interface {
 	// Count records the answers to one request. Each array holds the number of answers, indexed by

@@ -9,8 +9,8 @@ import (
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/token"
 	"github.com/risknet/risknet/store"
-	"github.com/risknet/risknet/token"
 )
 
 // Permits records which products, such as in-app payment, each acquirer (a merchant's bank) may

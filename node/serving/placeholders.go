@@ -7,7 +7,7 @@ import (
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/risk"
-	"github.com/risknet/risknet/token"
+	"github.com/risknet/risknet/risk/token"
 )
 
 // NonIdentifyingNote reports whether a blacklisted value is non-identifying, and if so returns a note

@@ -2,7 +2,7 @@ package serving
 
 import (
 	"github.com/risknet/risknet/risk"
-	"github.com/risknet/risknet/token"
+	"github.com/risknet/risknet/risk/token"
 )
 
 // isRaw reports whether the node has to compute the subject's tokens.

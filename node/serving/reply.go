@@ -3,10 +3,10 @@ package serving
 import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
-	"github.com/risknet/risknet/internal/payment/duty"
-	"github.com/risknet/risknet/node/decisions"
-	"github.com/risknet/risknet/node/wire"
+	"github.com/risknet/risknet/node/base/wire"
+	"github.com/risknet/risknet/node/serving/decisions"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/duty"
 )
 
 // reply is a reusable answer. It embeds buffers for some fields to save allocations.

@@ -12,8 +12,8 @@ import (
 
 	"github.com/tidwall/redcon"
 
+	"github.com/risknet/risknet/api/rpcerror"
 	"github.com/risknet/risknet/internal/access/identity"
-	"github.com/risknet/risknet/internal/problem/rpcerror"
 
 	"github.com/risknet/risknet/risk"
 )

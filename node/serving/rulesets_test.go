@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/check"
-	"github.com/risknet/risknet/internal/testkit/ledgertest"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
+	"github.com/risknet/risknet/store/ledgertest"
 )
 
 // describeRuleSets summarises the result of FillRules for an institution. "2b" means version 2 with

@@ -8,10 +8,10 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/internal/access/identity"
-	"github.com/risknet/risknet/node/config"
-	"github.com/risknet/risknet/node/decisions"
+	"github.com/risknet/risknet/node/base/config"
+	"github.com/risknet/risknet/node/serving/decisions"
 	"github.com/risknet/risknet/risk"
-	"github.com/risknet/risknet/token"
+	"github.com/risknet/risknet/risk/token"
 )
 
 // Config holds the dependencies of a [Service].

@@ -5,7 +5,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/risknet/risknet/node/wire"
+	"github.com/risknet/risknet/node/base/wire"
 )
 
 // streamQueue reads a stream's messages as soon as they arrive and timestamps them, so that the

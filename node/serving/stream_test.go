@@ -5,7 +5,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"github.com/risknet/risknet/node/wire"
+	"github.com/risknet/risknet/node/base/wire"
 )
 
 // endlessStream is a stream whose client never stops sending and never reads an answer.

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/internal/access/identity"
-	"github.com/risknet/risknet/node/wire"
+	"github.com/risknet/risknet/node/base/wire"
 )
 
 // A burst is a run of messages that are already queued on a stream. The node answers all of them

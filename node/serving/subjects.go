@@ -3,12 +3,12 @@ package serving
 import (
 	"google.golang.org/grpc/status"
 
+	"github.com/risknet/risknet/api/rpcerror"
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/check/verification"
 	"github.com/risknet/risknet/internal/access/identity"
-	"github.com/risknet/risknet/internal/payment/verification"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/internal/problem/rpcerror"
 )
 
 // Payer selects the subjects that identify the payer or the payer's device, and computes their tokens

@@ -5,7 +5,7 @@ import (
 
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/risk"
-	"github.com/risknet/risknet/token"
+	"github.com/risknet/risknet/risk/token"
 )
 
 // CoversAllListings reports whether the tokens (keyed hashes) of an old query can still find all

@@ -5,7 +5,7 @@ import (
 
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/risk"
-	"github.com/risknet/risknet/token"
+	"github.com/risknet/risknet/risk/token"
 )
 
 // A scope is a size of IP range, or a level of parent domain, that some blacklist entry uses. A query

@@ -3,7 +3,7 @@ package serving
 import (
 	"strings"
 
-	"github.com/risknet/risknet/token"
+	"github.com/risknet/risknet/risk/token"
 )
 
 // UsableTransactionID returns id, or "" if id does not identify a payment because it is a

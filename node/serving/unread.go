@@ -6,12 +6,12 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/risknet/risknet/api/rpcerror"
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/internal/problem/rpcerror"
 	"github.com/risknet/risknet/risk"
-	"github.com/risknet/risknet/token"
+	"github.com/risknet/risknet/risk/token"
 )
 
 // A request that reveals a bug in the calling program is refused. If only the data of one payment

@@ -11,7 +11,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/node/wire"
+	"github.com/risknet/risknet/node/base/wire"
 	"github.com/risknet/risknet/risk"
 )
 

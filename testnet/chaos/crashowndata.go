@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/risknet/risknet/node/config"
+	"github.com/risknet/risknet/node/base/config"
 )
 
 // ownDataNode is the node of ownDataProfile's institution. It has no other node that could restore

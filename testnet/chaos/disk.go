@@ -14,7 +14,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/risknet/risknet/node/config"
+	"github.com/risknet/risknet/node/base/config"
 )
 
 // canMount says why this machine cannot mount a file as a disk.

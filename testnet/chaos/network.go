@@ -20,11 +20,11 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/node/config"
+	"github.com/risknet/risknet/node/base/config"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/token"
 	"github.com/risknet/risknet/rules/industry"
 	"github.com/risknet/risknet/testnet"
-	"github.com/risknet/risknet/token"
 )
 
 // staleAfter is how long a node may be out of contact with the leader before its answers are marked

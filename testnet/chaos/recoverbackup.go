@@ -13,7 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/risknet/risknet/node/config"
+	"github.com/risknet/risknet/node/base/config"
 )
 
 // recoverOldBackup deletes the data of all voters, and then recovers the network from an old

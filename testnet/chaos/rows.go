@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/risknet/risknet/node/config"
+	"github.com/risknet/risknet/node/base/config"
 )
 
 // rows returns one row for each kind of fault, in the order of the results page.

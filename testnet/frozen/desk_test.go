@@ -18,9 +18,9 @@ import (
 	"github.com/oauth2-proxy/mockoidc"
 
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/internal/desk"
-	"github.com/risknet/risknet/internal/desk/team"
-	"github.com/risknet/risknet/internal/desk/trail"
+	"github.com/risknet/risknet/console/desk"
+	"github.com/risknet/risknet/console/team"
+	"github.com/risknet/risknet/console/trail"
 	"github.com/risknet/risknet/internal/testkit/await"
 )
 

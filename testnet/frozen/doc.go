@@ -41,7 +41,7 @@
 // time of the recording, and expect that day's spending totals.
 //
 // Each release is frozen only once, with its own program. The command appends the checksums of the
-// files to released/SHA256SUMS. The recorded keys are safe to publish, because they belong only to
+// files to testnet/released/SHA256SUMS. The recorded keys are safe to publish, because they belong only to
 // these test networks.
 //
 // Add the release to internal/testkit/releases too. The tests with the build tag "upgrade" run the newest

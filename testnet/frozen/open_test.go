@@ -13,14 +13,14 @@ import (
 	"testing"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/audit"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/testkit/await"
 	"github.com/risknet/risknet/internal/testkit/tier"
-	"github.com/risknet/risknet/ledger"
+	"github.com/risknet/risknet/jobs/audit"
 	"github.com/risknet/risknet/node"
-	"github.com/risknet/risknet/node/config"
+	"github.com/risknet/risknet/node/base/config"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/store/ledger"
 )
 
 // quickReleases is how many recent releases the quick tests open besides the first release, so that they

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/internal/usecase/ownwrites"
+	"github.com/risknet/risknet/client/ownwrites"
 	"github.com/risknet/risknet/risk"
 )
 

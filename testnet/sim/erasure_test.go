@@ -18,7 +18,7 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/client/sealed"
 	"github.com/risknet/risknet/node"
-	"github.com/risknet/risknet/node/config"
+	"github.com/risknet/risknet/node/base/config"
 	"github.com/risknet/risknet/risk"
 )
 

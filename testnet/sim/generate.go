@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/risknet/risknet/node/config"
+	"github.com/risknet/risknet/node/base/config"
 )
 
 // Kinds are the faults that a seed may be about; mixed takes any of the others,

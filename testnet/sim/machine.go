@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/node"
-	"github.com/risknet/risknet/node/config"
+	"github.com/risknet/risknet/node/base/config"
 	"github.com/risknet/risknet/testnet"
 )
 

@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/risknet/risknet/node/config"
+	"github.com/risknet/risknet/node/base/config"
 )
 
 // Run describes one simulation: a scenario and the settings to run it with.

@@ -5,8 +5,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/risknet/risknet/audit"
 	"github.com/risknet/risknet/console/internal/web"
+	"github.com/risknet/risknet/jobs/audit"
 	"github.com/risknet/risknet/risk"
 )
 

@@ -8,9 +8,9 @@ import (
 	"net"
 	"net/url"
 
-	"github.com/risknet/risknet/audit"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/jobs/audit"
 )
 
 // explainAuditError explains an error from package audit, with a remedy.

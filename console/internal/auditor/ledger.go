@@ -10,14 +10,14 @@ import (
 	"strings"
 	"time"
 
-	"github.com/risknet/risknet/audit"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console/internal/columnchart"
 	"github.com/risknet/risknet/console/internal/ledgercount"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/wallclock"
-	"github.com/risknet/risknet/internal/ui/ledgertext"
+	"github.com/risknet/risknet/jobs/audit"
+	"github.com/risknet/risknet/jobs/ledgertext"
 	"github.com/risknet/risknet/risk"
 )
 

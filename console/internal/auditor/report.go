@@ -12,9 +12,9 @@ import (
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/audit"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/jobs/audit"
 )
 
 // verificationReport is the result of verifying the ledger, suitable for filing with a regulator.

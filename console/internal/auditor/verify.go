@@ -10,10 +10,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/risknet/risknet/audit"
 	"github.com/risknet/risknet/console/internal/web"
-	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/internal/sys/wallclock"
+	"github.com/risknet/risknet/jobs/audit"
+	"github.com/risknet/risknet/jobs/explain"
 )
 
 // verifyView is the page where an auditor verifies the ledger and the data stored on each node. It

@@ -11,8 +11,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/client/mask"
 	"github.com/risknet/risknet/console/internal/web"
+	"github.com/risknet/risknet/risk/mask"
 )
 
 const (

@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/audit"
 	"github.com/risknet/risknet/console/internal/web"
-	"github.com/risknet/risknet/internal/usecase"
+	"github.com/risknet/risknet/jobs/audit"
+	"github.com/risknet/risknet/jobs/usecase"
 	"github.com/risknet/risknet/risk"
 )
 

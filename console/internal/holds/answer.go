@@ -6,13 +6,13 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/risknet/risknet/api/partner"
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console/internal/web"
-	"github.com/risknet/risknet/fields"
-	"github.com/risknet/risknet/figures"
-	"github.com/risknet/risknet/internal/usecase"
-	"github.com/risknet/risknet/partner"
+	"github.com/risknet/risknet/jobs/fields"
+	"github.com/risknet/risknet/jobs/usecase"
+	"github.com/risknet/risknet/risk/figures"
 )
 
 // holdForm is a form for answering or changing a hold, which is a request to withhold the funds for

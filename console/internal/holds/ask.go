@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"strconv"
 
+	"github.com/risknet/risknet/api/partner"
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/console/internal/web"
-	"github.com/risknet/risknet/fields"
-	"github.com/risknet/risknet/internal/usecase"
-	"github.com/risknet/risknet/partner"
+	"github.com/risknet/risknet/jobs/fields"
+	"github.com/risknet/risknet/jobs/usecase"
 )
 
 // holdRequestView is the page for asking an acquirer to withhold the funds for an order. It shows

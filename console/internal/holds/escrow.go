@@ -6,12 +6,12 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/risknet/risknet/api/escrow"
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console/internal/web"
-	"github.com/risknet/risknet/escrow"
-	"github.com/risknet/risknet/fields"
-	"github.com/risknet/risknet/internal/usecase"
+	"github.com/risknet/risknet/jobs/fields"
+	"github.com/risknet/risknet/jobs/usecase"
 )
 
 // escrowView is the escrow page. In an escrow, an acquirer withholds payment for a merchant's

@@ -7,10 +7,10 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/console/internal/web"
-	"github.com/risknet/risknet/explain"
-	"github.com/risknet/risknet/fields"
-	"github.com/risknet/risknet/internal/usecase"
-	"github.com/risknet/risknet/internal/usecase/ordertable"
+	"github.com/risknet/risknet/jobs/explain"
+	"github.com/risknet/risknet/jobs/fields"
+	"github.com/risknet/risknet/jobs/ordertable"
+	"github.com/risknet/risknet/jobs/usecase"
 	"github.com/risknet/risknet/risk"
 )
 

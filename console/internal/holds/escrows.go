@@ -6,7 +6,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/console/internal/web"
-	"github.com/risknet/risknet/fields"
+	"github.com/risknet/risknet/jobs/fields"
 	"github.com/risknet/risknet/risk"
 )
 

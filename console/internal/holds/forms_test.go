@@ -8,10 +8,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/risknet/risknet/api/partner"
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/internal/i18n"
-	"github.com/risknet/risknet/partner"
 )
 
 const msPerHour = int64(time.Hour / time.Millisecond)

@@ -5,11 +5,11 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/risknet/risknet/api/partner"
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/console/internal/web"
-	"github.com/risknet/risknet/fields"
-	"github.com/risknet/risknet/internal/usecase"
-	"github.com/risknet/risknet/partner"
+	"github.com/risknet/risknet/jobs/fields"
+	"github.com/risknet/risknet/jobs/usecase"
 )
 
 // holdGroupView shows a group of holds that were requested together for one merchant's orders. A

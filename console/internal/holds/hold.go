@@ -8,16 +8,16 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/risknet/risknet/api/partner"
+	"github.com/risknet/risknet/api/stored"
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/console/internal/payments"
 	"github.com/risknet/risknet/console/internal/web"
-	"github.com/risknet/risknet/fields"
-	"github.com/risknet/risknet/internal/payment"
-	"github.com/risknet/risknet/internal/payment/outcome"
-	"github.com/risknet/risknet/internal/payment/stored"
-	"github.com/risknet/risknet/internal/usecase"
-	"github.com/risknet/risknet/partner"
+	"github.com/risknet/risknet/jobs/fields"
+	"github.com/risknet/risknet/jobs/usecase"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/outcome"
+	"github.com/risknet/risknet/risk/payment"
 )
 
 // holdView is the page of one hold, with forms for the actions that are currently possible. A hold

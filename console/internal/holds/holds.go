@@ -8,11 +8,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/risknet/risknet/api/partner"
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/console/internal/web"
-	"github.com/risknet/risknet/explain"
-	"github.com/risknet/risknet/fields"
-	"github.com/risknet/risknet/partner"
+	"github.com/risknet/risknet/jobs/explain"
+	"github.com/risknet/risknet/jobs/fields"
 )
 
 // MaxPartnerRecords limits how many holds or warnings a page reads. The most recently changed

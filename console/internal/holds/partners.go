@@ -6,10 +6,10 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/risknet/risknet/api/partner"
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/console/internal/web"
-	"github.com/risknet/risknet/fields"
-	"github.com/risknet/risknet/partner"
+	"github.com/risknet/risknet/jobs/fields"
 	"github.com/risknet/risknet/risk"
 )
 

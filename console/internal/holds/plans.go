@@ -6,10 +6,10 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/risknet/risknet/api/escrow"
+	"github.com/risknet/risknet/api/partner"
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/console/internal/web"
-	"github.com/risknet/risknet/escrow"
-	"github.com/risknet/risknet/partner"
 	"github.com/risknet/risknet/risk"
 )
 

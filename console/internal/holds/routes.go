@@ -7,7 +7,7 @@ import (
 
 	"github.com/risknet/risknet/console/internal/payments"
 	"github.com/risknet/risknet/console/internal/web"
-	"github.com/risknet/risknet/fields"
+	"github.com/risknet/risknet/jobs/fields"
 )
 
 //go:embed templates

@@ -8,10 +8,10 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/risknet/risknet/api/partner"
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/console/internal/web"
-	"github.com/risknet/risknet/fields"
-	"github.com/risknet/risknet/partner"
+	"github.com/risknet/risknet/jobs/fields"
 )
 
 // WarningRow is a warning with its display texts. A warning notifies another institution of orders

@@ -6,14 +6,14 @@ import (
 	"strings"
 	"time"
 
+	"github.com/risknet/risknet/api/partner"
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/console/internal/holds"
 	"github.com/risknet/risknet/console/internal/web"
-	"github.com/risknet/risknet/fields"
 	"github.com/risknet/risknet/internal/listing/onboarding"
 	"github.com/risknet/risknet/internal/listing/terminated"
 	"github.com/risknet/risknet/internal/sys/wallclock"
-	"github.com/risknet/risknet/partner"
+	"github.com/risknet/risknet/jobs/fields"
 )
 
 // entryKind describes how the start page presents one kind of inbox entry, such as "hold_asked".

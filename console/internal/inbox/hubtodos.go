@@ -12,7 +12,7 @@ import (
 	"github.com/risknet/risknet/console/internal/network"
 	"github.com/risknet/risknet/console/internal/signing"
 	"github.com/risknet/risknet/console/internal/web"
-	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/jobs/explain"
 )
 
 // maxDraftRows is how many drafts get their own row on the start page. The rest share one row.

@@ -13,13 +13,13 @@ import (
 	"github.com/risknet/risknet/console/internal/payments"
 	"github.com/risknet/risknet/console/internal/tasks"
 
+	"github.com/risknet/risknet/api/escrow"
+	"github.com/risknet/risknet/api/partner"
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console/internal/complaints"
 	"github.com/risknet/risknet/console/internal/web"
-	"github.com/risknet/risknet/escrow"
-	"github.com/risknet/risknet/explain"
-	"github.com/risknet/risknet/partner"
+	"github.com/risknet/risknet/jobs/explain"
 	"github.com/risknet/risknet/risk"
 )
 

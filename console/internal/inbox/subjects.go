@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/risknet/risknet/api/activity"
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/console/internal/holds"
 	"github.com/risknet/risknet/console/internal/web"
-	"github.com/risknet/risknet/internal/payment/activity"
 	"github.com/risknet/risknet/risk"
 )
 

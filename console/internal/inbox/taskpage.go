@@ -8,8 +8,8 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/console/internal/tasks"
 	"github.com/risknet/risknet/console/internal/web"
-	"github.com/risknet/risknet/internal/desk/team"
-	"github.com/risknet/risknet/internal/desk/trail"
+	"github.com/risknet/risknet/console/team"
+	"github.com/risknet/risknet/console/trail"
 )
 
 // maxTaskNoteBytes is enough for 600 Chinese characters.

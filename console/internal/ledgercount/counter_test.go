@@ -8,10 +8,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/risknet/risknet/audit"
 	"github.com/risknet/risknet/console/internal/web"
-	"github.com/risknet/risknet/ledger"
+	"github.com/risknet/risknet/jobs/audit"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/store/ledger"
 )
 
 // memoryLedger is an in-memory ledger with one leaf per second. It counts the leaves that it

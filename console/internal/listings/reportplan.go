@@ -11,10 +11,10 @@ import (
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console/internal/web"
-	"github.com/risknet/risknet/internal/desk/team"
-	"github.com/risknet/risknet/internal/desk/trail"
+	"github.com/risknet/risknet/console/team"
+	"github.com/risknet/risknet/console/trail"
 	"github.com/risknet/risknet/internal/sys/wallclock"
-	"github.com/risknet/risknet/internal/usecase"
+	"github.com/risknet/risknet/jobs/usecase"
 	"github.com/risknet/risknet/risk"
 )
 

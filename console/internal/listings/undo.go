@@ -12,9 +12,9 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console/internal/signing"
 	"github.com/risknet/risknet/console/internal/web"
-	"github.com/risknet/risknet/explain"
-	"github.com/risknet/risknet/internal/desk/trail"
-	"github.com/risknet/risknet/internal/usecase"
+	"github.com/risknet/risknet/console/trail"
+	"github.com/risknet/risknet/jobs/explain"
+	"github.com/risknet/risknet/jobs/usecase"
 )
 
 // maxPreviewedEntries are about 100,000 listings. A wrong list stays in force during its preview.

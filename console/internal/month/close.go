@@ -8,8 +8,8 @@ import (
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console/internal/web"
-	"github.com/risknet/risknet/figures"
-	"github.com/risknet/risknet/internal/usecase"
+	"github.com/risknet/risknet/jobs/usecase"
+	"github.com/risknet/risknet/risk/figures"
 )
 
 // An institution closes a day by sending that day's totals to the hub.

@@ -15,9 +15,9 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console/internal/memo"
 	"github.com/risknet/risknet/console/internal/web"
-	"github.com/risknet/risknet/figures"
-	"github.com/risknet/risknet/figures/workbook"
 	"github.com/risknet/risknet/internal/sys/wallclock"
+	"github.com/risknet/risknet/jobs/workbook"
+	"github.com/risknet/risknet/risk/figures"
 )
 
 // maxSelectableMonths is how many months the user can choose from. It roughly matches how far back

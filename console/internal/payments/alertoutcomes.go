@@ -6,12 +6,12 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/risknet/risknet/api/activity"
+	"github.com/risknet/risknet/api/stored"
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console/internal/web"
-	"github.com/risknet/risknet/internal/payment"
-	"github.com/risknet/risknet/internal/payment/activity"
-	"github.com/risknet/risknet/internal/payment/stored"
+	"github.com/risknet/risknet/risk/payment"
 )
 
 // recordResults records an outcome for the payments that are selected on an alert's page.

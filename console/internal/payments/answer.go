@@ -6,13 +6,13 @@ import (
 	"slices"
 	"time"
 
+	"github.com/risknet/risknet/api/stored"
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console/internal/web"
-	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/internal/i18n"
-	"github.com/risknet/risknet/internal/payment/stored"
 	"github.com/risknet/risknet/internal/ui/appealtext"
+	"github.com/risknet/risknet/jobs/explain"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
 )

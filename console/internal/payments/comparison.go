@@ -7,7 +7,7 @@ import (
 	"strconv"
 
 	"github.com/risknet/risknet/console/internal/web"
-	"github.com/risknet/risknet/internal/payment/comparison"
+	"github.com/risknet/risknet/jobs/comparison"
 )
 
 // comparisonView is the form for a period, and the comparison of that period once it is done.

@@ -14,17 +14,17 @@ import (
 
 	"google.golang.org/protobuf/reflect/protoreflect"
 
+	"github.com/risknet/risknet/api/activity"
+	"github.com/risknet/risknet/api/stored"
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console/internal/web"
-	"github.com/risknet/risknet/explain"
-	"github.com/risknet/risknet/figures"
-	"github.com/risknet/risknet/internal/payment"
-	"github.com/risknet/risknet/internal/payment/activity"
-	"github.com/risknet/risknet/internal/payment/duty"
-	"github.com/risknet/risknet/internal/payment/stored"
-	"github.com/risknet/risknet/internal/usecase"
+	"github.com/risknet/risknet/jobs/explain"
+	"github.com/risknet/risknet/jobs/usecase"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/duty"
+	"github.com/risknet/risknet/risk/figures"
+	"github.com/risknet/risknet/risk/payment"
 	"github.com/risknet/risknet/rules"
 )
 

@@ -7,12 +7,12 @@ import (
 	"strings"
 	"time"
 
+	"github.com/risknet/risknet/api/activity"
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console/internal/web"
-	"github.com/risknet/risknet/explain"
-	"github.com/risknet/risknet/internal/payment/activity"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/jobs/explain"
 	"github.com/risknet/risknet/risk"
 )
 

@@ -7,12 +7,12 @@ import (
 	"slices"
 	"time"
 
+	"github.com/risknet/risknet/api/activity"
+	"github.com/risknet/risknet/api/stored"
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/console/internal/web"
-	"github.com/risknet/risknet/internal/desk/team"
-	"github.com/risknet/risknet/internal/payment/activity"
-	"github.com/risknet/risknet/internal/payment/outcome"
-	"github.com/risknet/risknet/internal/payment/stored"
+	"github.com/risknet/risknet/console/team"
+	"github.com/risknet/risknet/risk/outcome"
 )
 
 // SeesOtherPayees reports whether the user is shown whom else a payer has paid. A desk's viewers are not.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console/internal/web"
-	"github.com/risknet/risknet/internal/payment/scorecard"
+	"github.com/risknet/risknet/jobs/scorecard"
 )
 
 // scoreSheet returns all tables of a scorecard as one CSV file, with a line for each group of payments.

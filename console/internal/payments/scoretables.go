@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"github.com/risknet/risknet/console/internal/web"
-	"github.com/risknet/risknet/explain"
-	"github.com/risknet/risknet/internal/payment/scorecard"
+	"github.com/risknet/risknet/jobs/explain"
+	"github.com/risknet/risknet/jobs/scorecard"
 )
 
 // scoreTable is one table of a scorecard. Its texts are translated.

@@ -3,9 +3,9 @@ package payments
 import (
 	"strings"
 
+	"github.com/risknet/risknet/api/stored"
 	"github.com/risknet/risknet/console/internal/web"
-	"github.com/risknet/risknet/explain"
-	"github.com/risknet/risknet/internal/payment/stored"
+	"github.com/risknet/risknet/jobs/explain"
 )
 
 // Total is a number of payments with their amounts. The zero value is empty.

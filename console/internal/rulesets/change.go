@@ -9,8 +9,8 @@ import (
 
 	"github.com/risknet/risknet/console/internal/signing"
 	"github.com/risknet/risknet/console/internal/web"
-	"github.com/risknet/risknet/explain"
-	"github.com/risknet/risknet/internal/usecase"
+	"github.com/risknet/risknet/jobs/explain"
+	"github.com/risknet/risknet/jobs/usecase"
 )
 
 // buildRuleCommand builds a change to the active rules from form values, for the user to confirm

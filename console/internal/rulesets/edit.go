@@ -10,8 +10,8 @@ import (
 	"github.com/risknet/risknet/console/internal/signing"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/textform"
 	"github.com/risknet/risknet/rules"
-	"github.com/risknet/risknet/textform"
 )
 
 // editView is the rule set editor, including any problems found in the text.

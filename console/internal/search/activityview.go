@@ -7,17 +7,17 @@ import (
 	"strings"
 	"time"
 
+	"github.com/risknet/risknet/api/activity"
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/console/internal/columnchart"
 	"github.com/risknet/risknet/console/internal/payments"
 	"github.com/risknet/risknet/console/internal/web"
-	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/internal/i18n"
-	"github.com/risknet/risknet/internal/payment"
-	"github.com/risknet/risknet/internal/payment/activity"
-	"github.com/risknet/risknet/internal/payment/outcome"
-	"github.com/risknet/risknet/internal/payment/ranking"
+	"github.com/risknet/risknet/jobs/explain"
+	"github.com/risknet/risknet/jobs/ranking"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/outcome"
+	"github.com/risknet/risknet/risk/payment"
 )
 
 // activityView is the part of a subject's page that comes from its payments.

@@ -9,10 +9,10 @@ import (
 	"github.com/risknet/risknet/console/internal/listings"
 	"github.com/risknet/risknet/console/internal/payments"
 	"github.com/risknet/risknet/console/internal/web"
-	"github.com/risknet/risknet/explain"
-	"github.com/risknet/risknet/fields"
-	"github.com/risknet/risknet/internal/payment"
+	"github.com/risknet/risknet/jobs/explain"
+	"github.com/risknet/risknet/jobs/fields"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/payment"
 )
 
 // listingHistoryEvents returns an event for the start and for the end of each listing.

@@ -7,7 +7,7 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/internal/sys/wallclock"
-	"github.com/risknet/risknet/internal/ui/ledgertext"
+	"github.com/risknet/risknet/jobs/ledgertext"
 	"github.com/risknet/risknet/risk"
 )
 

@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/risknet/risknet/internal/ui/ledgertext"
+	"github.com/risknet/risknet/jobs/ledgertext"
 	"github.com/risknet/risknet/risk"
 )
 

@@ -10,7 +10,7 @@ import (
 	"github.com/risknet/risknet/console/internal/ledgercount"
 	"github.com/risknet/risknet/console/internal/network"
 	"github.com/risknet/risknet/console/internal/web"
-	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/jobs/explain"
 	"github.com/risknet/risknet/risk"
 )
 

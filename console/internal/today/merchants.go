@@ -7,9 +7,9 @@ import (
 
 	"github.com/risknet/risknet/console/internal/memo"
 	"github.com/risknet/risknet/console/internal/web"
-	"github.com/risknet/risknet/internal/payment/ranking"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/wallclock"
+	"github.com/risknet/risknet/jobs/ranking"
 )
 
 const (

@@ -9,14 +9,14 @@ import (
 	"strings"
 	"time"
 
+	"github.com/risknet/risknet/api/activity"
+	"github.com/risknet/risknet/api/stored"
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/console/internal/payments"
 	"github.com/risknet/risknet/console/internal/web"
-	"github.com/risknet/risknet/explain"
-	"github.com/risknet/risknet/internal/payment/activity"
-	"github.com/risknet/risknet/internal/payment/outcome"
-	"github.com/risknet/risknet/internal/payment/stored"
+	"github.com/risknet/risknet/jobs/explain"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/outcome"
 )
 
 const (

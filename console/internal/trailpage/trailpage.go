@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/console/internal/web"
-	"github.com/risknet/risknet/internal/desk/trail"
+	"github.com/risknet/risknet/console/trail"
 )
 
 //go:embed templates

@@ -12,8 +12,8 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/internal/desk/team"
-	"github.com/risknet/risknet/internal/desk/trail"
+	"github.com/risknet/risknet/console/team"
+	"github.com/risknet/risknet/console/trail"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )

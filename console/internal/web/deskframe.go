@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/risknet/risknet/internal/desk/team"
-	"github.com/risknet/risknet/internal/desk/trail"
+	"github.com/risknet/risknet/console/team"
+	"github.com/risknet/risknet/console/trail"
 )
 
 // ProposalsPath is the page with the changes that wait for a second person.

@@ -9,7 +9,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/internal/desk/merchants"
+	"github.com/risknet/risknet/console/merchants"
 )
 
 // KnownIdentifiers maps tokens back to the identifiers that the user has entered in this session, and to the

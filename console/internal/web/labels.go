@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/risknet/risknet/api/partner"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/partner"
 	"github.com/risknet/risknet/risk"
 )
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/risknet/risknet/internal/desk/team"
+	"github.com/risknet/risknet/console/team"
 )
 
 // The roles that have their own menu. A user's role comes from the certificate.

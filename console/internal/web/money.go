@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/risknet/risknet/figures"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/figures"
 )
 
 // FormatMoney formats an amount as in "18,000.00 CNY". The amount is given in minor units.

@@ -8,10 +8,10 @@ import (
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/audit"
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/explain"
-	"github.com/risknet/risknet/internal/usecase"
+	"github.com/risknet/risknet/jobs/audit"
+	"github.com/risknet/risknet/jobs/explain"
+	"github.com/risknet/risknet/jobs/usecase"
 	"github.com/risknet/risknet/risk"
 )
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/risknet/risknet/fields"
+	"github.com/risknet/risknet/jobs/fields"
 	"github.com/risknet/risknet/risk"
 )
 

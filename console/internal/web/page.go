@@ -16,12 +16,12 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/ownwrites"
 	"github.com/risknet/risknet/console/internal/offers"
-	"github.com/risknet/risknet/internal/desk/team"
+	"github.com/risknet/risknet/console/team"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/internal/sample/demostory"
 	"github.com/risknet/risknet/internal/sys/wallclock"
-	"github.com/risknet/risknet/internal/usecase/ownwrites"
+	"github.com/risknet/risknet/jobs/demostory"
 )
 
 var ErrPageNotFound = Errorf("path: page not found; choose one from the menu")

@@ -14,8 +14,8 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/internal/desk/team"
-	"github.com/risknet/risknet/internal/desk/trail"
+	"github.com/risknet/risknet/console/team"
+	"github.com/risknet/risknet/console/trail"
 )
 
 // A proposal is a stored form. The approver's session plans it again to show it, and submits it to the

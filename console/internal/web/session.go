@@ -13,8 +13,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/risknet/risknet/internal/ui/webstatic"
-	"github.com/risknet/risknet/internal/usecase/ownwrites"
+	"github.com/risknet/risknet/client/ownwrites"
+	"github.com/risknet/risknet/console/webstatic"
 )
 
 // Session is the state of one user's console that all areas share. It is safe for concurrent use.

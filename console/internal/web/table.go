@@ -12,7 +12,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 
 	"github.com/risknet/risknet/client/listfile"
-	"github.com/risknet/risknet/figures"
+	"github.com/risknet/risknet/risk/figures"
 )
 
 const (

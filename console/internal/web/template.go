@@ -6,7 +6,7 @@ import (
 	"io/fs"
 	"sync"
 
-	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/jobs/explain"
 )
 
 // templateCacheKey is the key of the template cache.

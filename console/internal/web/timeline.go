@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/risknet/risknet/internal/desk/team"
-	"github.com/risknet/risknet/internal/desk/trail"
+	"github.com/risknet/risknet/console/team"
+	"github.com/risknet/risknet/console/trail"
 )
 
 // TrailPath is the page on which approvers read the trail.

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/risknet/risknet/internal/settings"
 	"github.com/risknet/risknet/internal/sys/durable"
-	"github.com/risknet/risknet/settings"
 )
 
 // Read returns the addresses written by Save, or nil if the file is

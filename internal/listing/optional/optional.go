@@ -5,8 +5,8 @@ package optional
 import (
 	"context"
 
-	"github.com/risknet/risknet/internal/listing/listinghint"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/listinghint"
 )
 
 // HintSource is a check.Source that supports hints.

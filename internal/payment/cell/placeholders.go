@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/risknet/risknet/risk"
-	"github.com/risknet/risknet/token"
+	"github.com/risknet/risknet/risk/token"
 )
 
 // IsPlaceholder reports whether an identifier of any kind stands for a missing value, such as N/A, 102/未知

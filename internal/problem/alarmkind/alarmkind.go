@@ -1,4 +1,4 @@
-// Package alarmkind gives an alarm its kind where it is raised. Package node/alarms turns kinds into the
+// Package alarmkind gives an alarm its kind where it is raised. Package node/replica/alarms turns kinds into the
 // metric risknet_alarm.
 package alarmkind
 

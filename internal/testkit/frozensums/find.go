@@ -10,7 +10,7 @@ const DataDir = "testnet/frozen/testdata"
 
 // findFrozenFiles returns all files that need a checksum.
 func findFrozenFiles(root string) ([]string, error) {
-	releases, err := fs.Glob(os.DirFS(root), "released/v[0-9]*")
+	releases, err := fs.Glob(os.DirFS(root), "testnet/released/v[0-9]*")
 	if err != nil {
 		return nil, err
 	}

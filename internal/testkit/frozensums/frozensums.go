@@ -20,7 +20,7 @@ import (
 )
 
 // File has one line per frozen file: its SHA-256 in hex, two spaces and its path.
-const File = "released/SHA256SUMS"
+const File = "testnet/released/SHA256SUMS"
 
 // Verify returns an error that names each frozen file that was changed, is missing or is not listed.
 func Verify(root string) error {

@@ -1,5 +1,5 @@
 // Package publicnames lists what users rely on in the libraries for Java and Python and in the Helm
-// chart. released/freeze stores the lists of a release, and tests compare them with today's.
+// chart. testnet/released/freeze stores the lists of a release, and tests compare them with today's.
 //
 // Each line of a list is one of two kinds:
 //
@@ -46,7 +46,7 @@ func Compare(released, current []string) (problems []string) {
 // CompareWithReleases compares the current list with the named file of each release that has it.
 // root is the module's root.
 func CompareWithReleases(root, file string, current []string) (problems []string, err error) {
-	paths, err := filepath.Glob(filepath.Join(root, "released", "*", file))
+	paths, err := filepath.Glob(filepath.Join(root, "testnet", "released", "*", file))
 	if err != nil {
 		return nil, err
 	}

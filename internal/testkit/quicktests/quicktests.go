@@ -15,7 +15,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/risknet/risknet/node/system"
+	"github.com/risknet/risknet/internal/sys/system"
 )
 
 const (

@@ -21,18 +21,18 @@ var public = []string{"ask", "client", "api/v1"}
 
 // unpromised are the other packages that a program can import.
 var unpromised = []string{
-	"", "audit", "brake", "check", "client/listfile", "client/mask", "client/sealed", "consensus",
+	"", "audit", "brake", "check", "client/listfile", "risk/mask", "client/sealed", "consensus",
 	"console", "docs", "enrol", "escrow", "examples", "explain", "fault", "fields", "figures",
-	"figures/workbook", "ledger", "node", "partner", "released", "risk", "rules",
+	"jobs/workbook", "ledger", "node", "partner", "released", "risk", "rules",
 	"rules/industry", "settings", "store", "store/compactiongate", "store/lthash", "store/sst", "testnet",
 	"testnet/bugs", "testnet/chaos", "testnet/sim", "textform", "token",
 
-	"node/alarms", "node/answers", "node/brake", "node/closeddays", "node/cluster", "node/complaints",
-	"node/config", "node/connect", "node/decisions", "node/drafts", "node/env", "node/escrows",
-	"node/exceptions", "node/hubcall", "node/importrun", "node/imports", "node/inbox", "node/ledgerhttp",
-	"node/links", "node/lookback", "node/messages", "node/partners", "node/peerledger", "node/permits",
-	"node/registry", "node/renewal", "node/serving", "node/shared", "node/statemachine", "node/system",
-	"node/trials", "node/usual", "node/velocity", "node/wire",
+	"node/replica/alarms", "node/history/answers", "node/controls/brake", "node/history/closeddays", "node/replica/cluster", "node/tasks/complaints",
+	"node/base/config", "node/serving/connect", "node/serving/decisions", "node/tasks/drafts", "node/base/env", "node/tasks/escrows",
+	"node/controls/exceptions", "node/serving/hubcall", "node/base/importrun", "node/history/imports", "node/tasks/inbox", "node/replica/ledgerhttp",
+	"node/tasks/links", "node/history/lookback", "node/tasks/messages", "node/tasks/partners", "node/replica/peerledger", "node/tasks/permits",
+	"node/replica/registry", "node/replica/renewal", "node/serving", "node/base/shared", "node/replica/statemachine", "internal/sys/system",
+	"node/history/trials", "node/history/usual", "node/controls/velocity", "node/base/wire",
 }
 
 // forbidden calls, by package: what would make two replicas differ, or a read wait.

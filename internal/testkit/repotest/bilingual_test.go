@@ -9,7 +9,7 @@ import (
 
 // bilingualPackages lists the packages whose errors are shown to users and therefore need a Chinese
 // text. Errors that wrap another error with %w are exempt.
-var bilingualPackages = []string{"partner", "client/listfile"}
+var bilingualPackages = []string{"api/partner", "client/listfile"}
 
 func TestUserFacingErrorsAreBilingual(t *testing.T) {
 	for _, s := range sources(t) {

@@ -23,9 +23,9 @@ var textSearchers = map[string]string{
 	"consensus/faults.go":                 "errors of crypto/tls have no type",
 	"internal/sys/durable/unavailable.go": "errors of badger have no type",
 	"internal/access/identity/tlskeys.go": "an error of crypto/x509 has no type",
-	"node/connect/jsonerror.go":           "errors of protojson have no type",
+	"node/serving/connect/jsonerror.go":   "errors of protojson have no type",
 	"node/limits.go":                      "errors of badger have no type",
-	"node/renewal/peerchecks.go":          "alerts of crypto/tls have no exported type",
+	"node/replica/renewal/peerchecks.go":  "alerts of crypto/tls have no exported type",
 	"rules/yamlreader.go":                 "errors of yaml have no type",
 
 	"client/checker.go":     "is of v0.1.0",

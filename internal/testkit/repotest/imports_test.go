@@ -20,7 +20,7 @@ var libraryOwners = map[string][]string{
 	"cel.dev/cel-go/...":                {"rules/...", "bench/peers"},
 	"github.com/parquet-go/...":         {"cmd/risknet-export/..."},
 	"github.com/twmb/franz-go/...":      {"cmd/risknet-export/..."},
-	"github.com/xuri/excelize/...":      {"figures/workbook", "internal/testkit/tables"},
+	"github.com/xuri/excelize/...":      {"jobs/workbook", "internal/testkit/tables"},
 }
 
 // A border forbids imports, also those through other packages of this repository.
@@ -31,8 +31,8 @@ type border struct {
 
 var (
 	coreBelowNode = []string{"risk/...", "token/...", "rules/...", "check/...", "ledger/...", "store/...", "consensus/..."}
-	frontEnds     = []string{"cmd/...", "console/...", "internal/desk/...", "client", "ask"}
-	tools         = []string{"testnet/...", "released/...", "internal/backtest/simulation", "bench/...", "examples/..."}
+	frontEnds     = []string{"cmd/...", "console/...", "console/desk/...", "client", "ask"}
+	tools         = []string{"testnet/...", "released/...", "jobs/backtest/simulation", "bench/...", "examples/..."}
 )
 
 var borders = []border{

@@ -4,7 +4,7 @@ package alarmtext
 
 import "github.com/risknet/risknet/internal/i18n"
 
-// Kinds has the phrase that identifies each kind of alarm in node/alarms/kinds.go. The
+// Kinds has the phrase that identifies each kind of alarm in node/replica/alarms/kinds.go. The
 // catalogue translates a phrase to an explanation of the whole alarm. The first match counts.
 var Kinds = []string{
 	"{alarm}not ready: ",

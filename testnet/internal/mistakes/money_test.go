@@ -8,8 +8,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/risknet/risknet/api/escrow"
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/escrow"
 	"github.com/risknet/risknet/internal/sys/wallclock"
 )
 

@@ -11,9 +11,9 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/risknet/risknet/api/escrow"
+	"github.com/risknet/risknet/api/partner"
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/escrow"
-	"github.com/risknet/risknet/partner"
 )
 
 // isRefusal reports whether a node has refused a call. It fails for any other error.

@@ -10,13 +10,13 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/risknet/risknet/audit"
+	"github.com/risknet/risknet/api/backup"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
-	"github.com/risknet/risknet/internal/format/backup"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/ledger"
+	"github.com/risknet/risknet/jobs/audit"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/store/ledger"
 )
 
 // verifiedBackupJSON is the output of "audit verify BACKUP".

@@ -9,11 +9,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/risknet/risknet/audit"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
-	"github.com/risknet/risknet/internal/ui/ledgertext"
+	"github.com/risknet/risknet/jobs/audit"
+	"github.com/risknet/risknet/jobs/ledgertext"
 	"github.com/risknet/risknet/risk"
 )
 

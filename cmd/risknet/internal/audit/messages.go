@@ -14,13 +14,13 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/risknet/risknet/audit"
+	"github.com/risknet/risknet/api/partner"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/partner"
+	"github.com/risknet/risknet/jobs/audit"
 	"github.com/risknet/risknet/risk"
 )
 

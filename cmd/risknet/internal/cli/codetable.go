@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/fields"
+	"github.com/risknet/risknet/jobs/fields"
 	"github.com/risknet/risknet/risk"
 )
 

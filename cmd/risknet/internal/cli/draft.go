@@ -13,10 +13,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/client/mask"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/mask"
 )
 
 // WithDraftFlag adds --draft to a command. With that flag, the signed command is saved for another

@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
-	"github.com/risknet/risknet/internal/desk"
+	"github.com/risknet/risknet/console/desk"
 	"github.com/risknet/risknet/internal/sys/wallclock"
 )
 

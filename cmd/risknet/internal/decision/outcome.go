@@ -19,10 +19,10 @@ import (
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/i18n"
-	paymentoutcome "github.com/risknet/risknet/internal/payment/outcome"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/wallclock"
-	"github.com/risknet/risknet/internal/usecase"
+	"github.com/risknet/risknet/jobs/usecase"
+	paymentoutcome "github.com/risknet/risknet/risk/outcome"
 )
 
 type OutcomeOptions struct {

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
-	"github.com/risknet/risknet/fields"
+	"github.com/risknet/risknet/jobs/fields"
 )
 
 // Scripts may pass --hours 0 to mean the default. That must work even with --reference, the number

@@ -13,10 +13,10 @@ import (
 	"golang.org/x/text/encoding/unicode"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/risknet/risknet/api/partner"
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
-	"github.com/risknet/risknet/fields"
-	"github.com/risknet/risknet/partner"
+	"github.com/risknet/risknet/jobs/fields"
 )
 
 func readHoldFile(t *testing.T, text string, defaults *HoldDefaults) ([]holdLine, error) {

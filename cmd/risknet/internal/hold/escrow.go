@@ -10,19 +10,19 @@ import (
 	"github.com/jedib0t/go-pretty/v6/table"
 	"github.com/spf13/cobra"
 
+	"github.com/risknet/risknet/api/escrow"
+	"github.com/risknet/risknet/api/partner"
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
-	"github.com/risknet/risknet/escrow"
-	"github.com/risknet/risknet/explain"
-	"github.com/risknet/risknet/fields"
-	"github.com/risknet/risknet/figures"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/wallclock"
-	"github.com/risknet/risknet/internal/usecase"
-	"github.com/risknet/risknet/partner"
+	"github.com/risknet/risknet/jobs/explain"
+	"github.com/risknet/risknet/jobs/fields"
+	"github.com/risknet/risknet/jobs/usecase"
+	"github.com/risknet/risknet/risk/figures"
 )
 
 func NewEscrowCommand() *cobra.Command {

@@ -8,12 +8,12 @@ import (
 	"github.com/jedib0t/go-pretty/v6/table"
 	"github.com/spf13/cobra"
 
+	"github.com/risknet/risknet/api/escrow"
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
-	"github.com/risknet/risknet/escrow"
-	"github.com/risknet/risknet/fields"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/jobs/fields"
 )
 
 // These commands are for a buyer's institution. They concern orders for which the merchant's

@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/risknet/risknet/api/partner"
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/partner"
 )
 
 func TestFilterHolds(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/risknet/risknet/internal/usecase/ordertable"
+	"github.com/risknet/risknet/jobs/ordertable"
 
 	"github.com/spf13/cobra"
 

@@ -5,12 +5,12 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/risknet/risknet/api/stored"
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/figures"
-	"github.com/risknet/risknet/internal/payment"
-	"github.com/risknet/risknet/internal/payment/outcome"
-	"github.com/risknet/risknet/internal/payment/stored"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/figures"
+	"github.com/risknet/risknet/risk/outcome"
+	"github.com/risknet/risknet/risk/payment"
 )
 
 // paidOrderJSON is an order found in the stored answers. Its JSON form is a valid input line for

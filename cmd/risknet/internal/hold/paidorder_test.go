@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/risknet/risknet/api/stored"
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/payment/stored"
 )
 
 // decisionsOfOrder parses checks that are separated by commas. Each starts with its phase and amount.

@@ -9,8 +9,8 @@ import (
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/sys/durable"
-	"github.com/risknet/risknet/internal/usecase"
-	"github.com/risknet/risknet/internal/usecase/joining"
+	"github.com/risknet/risknet/jobs/joining"
+	"github.com/risknet/risknet/jobs/usecase"
 	"github.com/risknet/risknet/risk"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/internal/usecase/joining"
+	"github.com/risknet/risknet/jobs/joining"
 )
 
 type requestOptions struct {

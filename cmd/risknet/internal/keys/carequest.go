@@ -22,9 +22,9 @@ import (
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/settings"
 	"github.com/risknet/risknet/internal/sys/durable"
 	"github.com/risknet/risknet/risk"
-	"github.com/risknet/risknet/settings"
 )
 
 type certificateRequestJSON struct {

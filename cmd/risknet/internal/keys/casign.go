@@ -11,7 +11,7 @@ import (
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/sys/durable"
-	"github.com/risknet/risknet/internal/usecase/joining"
+	"github.com/risknet/risknet/jobs/joining"
 )
 
 type caSignOptions struct {

@@ -11,12 +11,12 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/client/mask"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
-	"github.com/risknet/risknet/internal/format/listname"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/internal/usecase"
+	"github.com/risknet/risknet/jobs/usecase"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/listname"
+	"github.com/risknet/risknet/risk/mask"
 )
 
 // ownEntryJSON is an entry of a private list, or an exception, that covers an identifier.

@@ -14,7 +14,7 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
-	"github.com/risknet/risknet/ledger"
+	"github.com/risknet/risknet/store/ledger"
 )
 
 func NewClusterCommand() *cobra.Command {

@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/enrol"
+	"github.com/risknet/risknet/jobs/enrol"
 )
 
 // Before approving a join, the operator reads four lines of values from the joining node. Control

@@ -8,9 +8,9 @@ import (
 
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
-	"github.com/risknet/risknet/enrol"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/node/config"
+	"github.com/risknet/risknet/jobs/enrol"
+	"github.com/risknet/risknet/node/base/config"
 	"github.com/risknet/risknet/risk"
 )
 

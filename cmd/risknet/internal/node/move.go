@@ -12,8 +12,8 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
-	"github.com/risknet/risknet/enrol"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/jobs/enrol"
 	"github.com/risknet/risknet/risk"
 )
 

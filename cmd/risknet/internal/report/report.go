@@ -18,13 +18,13 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
-	"github.com/risknet/risknet/figures"
-	"github.com/risknet/risknet/figures/workbook"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/durable"
 	"github.com/risknet/risknet/internal/sys/wallclock"
-	"github.com/risknet/risknet/internal/usecase"
+	"github.com/risknet/risknet/jobs/usecase"
+	"github.com/risknet/risknet/jobs/workbook"
+	"github.com/risknet/risknet/risk/figures"
 )
 
 func NewReportCommand() *cobra.Command {

@@ -12,8 +12,8 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
-	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/jobs/explain"
 	"github.com/risknet/risknet/rules"
 )
 

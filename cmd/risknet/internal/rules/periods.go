@@ -3,11 +3,11 @@ package rules
 import (
 	"github.com/spf13/cobra"
 
-	"github.com/risknet/risknet/audit"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/internal/ui/ledgertext"
+	"github.com/risknet/risknet/jobs/audit"
+	"github.com/risknet/risknet/jobs/ledgertext"
 )
 
 // maxEntriesForPeriods is the longest ledger that "rules history" reads without --periods. The

@@ -13,12 +13,12 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
-	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/settings"
+	"github.com/risknet/risknet/jobs/explain"
 	"github.com/risknet/risknet/rules"
 	"github.com/risknet/risknet/rules/industry"
-	"github.com/risknet/risknet/settings"
 )
 
 func NewRulesCommand() *cobra.Command {

@@ -15,13 +15,13 @@ import (
 
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
-	"github.com/risknet/risknet/explain"
-	"github.com/risknet/risknet/internal/backtest/history"
-	"github.com/risknet/risknet/internal/backtest/suggest"
 	"github.com/risknet/risknet/internal/i18n"
-	"github.com/risknet/risknet/internal/payment/scorecard"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/durable"
+	"github.com/risknet/risknet/jobs/backtest/history"
+	"github.com/risknet/risknet/jobs/backtest/suggest"
+	"github.com/risknet/risknet/jobs/explain"
+	"github.com/risknet/risknet/jobs/scorecard"
 )
 
 const million = 1_000_000

@@ -9,7 +9,7 @@ import (
 
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/access/identity"
-	"github.com/risknet/risknet/internal/usecase/joining"
+	"github.com/risknet/risknet/jobs/joining"
 )
 
 // WarnOfDroppedHosts warns if the holder's latest certificate has hosts that the next one lacks. A node rejects a

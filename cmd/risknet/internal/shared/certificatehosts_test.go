@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/risknet/risknet/internal/access/identity"
-	"github.com/risknet/risknet/internal/usecase/joining"
+	"github.com/risknet/risknet/jobs/joining"
 )
 
 func TestSharedNamesAreFoundWhoeverAskedFirst(t *testing.T) {

@@ -14,8 +14,8 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/client/listfile"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
-	"github.com/risknet/risknet/internal/backtest/history"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/jobs/backtest/history"
 )
 
 // HistoryFlags are the flags of a command that reads past payments with their labels.

@@ -5,7 +5,7 @@ import (
 	"os"
 	"runtime/debug"
 
-	"github.com/risknet/risknet/node/system"
+	"github.com/risknet/risknet/internal/sys/system"
 )
 
 // historyMemory returns how many bytes a history may take, or 0 if this is not known. GOMEMLIMIT overrides

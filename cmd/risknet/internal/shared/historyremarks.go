@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
-	"github.com/risknet/risknet/internal/backtest/history"
 	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/jobs/backtest/history"
 )
 
 // PrintHistoryRemarks says how past payments were read, and what in them was not as expected.

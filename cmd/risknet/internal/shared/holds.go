@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/risknet/risknet/api/partner"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
-	"github.com/risknet/risknet/partner"
 	"github.com/risknet/risknet/risk"
 )
 

@@ -8,9 +8,9 @@ import (
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/settings"
 	"github.com/risknet/risknet/rules"
 	"github.com/risknet/risknet/rules/industry"
-	"github.com/risknet/risknet/settings"
 )
 
 // StarterName is the file argument that selects the built-in rule set.

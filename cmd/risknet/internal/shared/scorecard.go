@@ -10,9 +10,9 @@ import (
 	"github.com/jedib0t/go-pretty/v6/table"
 
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
-	"github.com/risknet/risknet/figures"
-	"github.com/risknet/risknet/internal/payment/scorecard"
+	"github.com/risknet/risknet/jobs/scorecard"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/figures"
 )
 
 // PrintScorecard prints what was stopped, the table by rule, and the comparison with an old system.

@@ -10,8 +10,8 @@ import (
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
-	"github.com/risknet/risknet/internal/desk/merchants"
-	"github.com/risknet/risknet/internal/usecase"
+	"github.com/risknet/risknet/console/merchants"
+	"github.com/risknet/risknet/jobs/usecase"
 	"github.com/risknet/risknet/risk"
 )
 

@@ -12,8 +12,8 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
-	"github.com/risknet/risknet/internal/desk/merchants"
-	"github.com/risknet/risknet/internal/sample/demostory"
+	"github.com/risknet/risknet/console/merchants"
+	"github.com/risknet/risknet/jobs/demostory"
 )
 
 const acquirerProfile = "member-1"

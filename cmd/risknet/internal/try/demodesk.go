@@ -8,9 +8,9 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/risknet/risknet/internal/desk"
-	"github.com/risknet/risknet/internal/desk/merchants"
-	"github.com/risknet/risknet/internal/desk/signin"
+	"github.com/risknet/risknet/console/desk"
+	"github.com/risknet/risknet/console/desk/signin"
+	"github.com/risknet/risknet/console/merchants"
 )
 
 // newDemoDesk returns the address of a member's desk, and a function that serves it until ctx is done. It is

@@ -15,8 +15,8 @@ import (
 	"github.com/go-jose/go-jose/v4/jwt"
 	"golang.org/x/oauth2"
 
+	"github.com/risknet/risknet/console/webstatic"
 	"github.com/risknet/risknet/internal/i18n"
-	"github.com/risknet/risknet/internal/ui/webstatic"
 )
 
 // demoProvider is a made-up OpenID Connect provider that asks for no password. It sends people only to the

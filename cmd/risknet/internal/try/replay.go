@@ -12,10 +12,10 @@ import (
 	"github.com/risknet/risknet/client/listfile"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
-	"github.com/risknet/risknet/internal/backtest/history"
-	"github.com/risknet/risknet/internal/backtest/simulation"
-	"github.com/risknet/risknet/internal/backtest/summary"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/jobs/backtest/history"
+	"github.com/risknet/risknet/jobs/backtest/simulation"
+	"github.com/risknet/risknet/jobs/backtest/summary"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
 )

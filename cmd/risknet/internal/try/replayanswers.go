@@ -13,10 +13,10 @@ import (
 
 	"github.com/risknet/risknet/client/listfile"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
-	"github.com/risknet/risknet/internal/backtest/history"
-	"github.com/risknet/risknet/internal/backtest/simulation"
-	"github.com/risknet/risknet/internal/payment/scorecard"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/jobs/backtest/history"
+	"github.com/risknet/risknet/jobs/backtest/simulation"
+	"github.com/risknet/risknet/jobs/scorecard"
 )
 
 // answerFile gets its name only when it is complete. If it is nil, its methods do nothing.

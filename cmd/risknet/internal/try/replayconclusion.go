@@ -6,10 +6,10 @@ import (
 	"strings"
 
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
-	"github.com/risknet/risknet/internal/backtest/simulation"
-	"github.com/risknet/risknet/internal/backtest/suggest"
 	"github.com/risknet/risknet/internal/i18n"
-	"github.com/risknet/risknet/internal/payment/scorecard"
+	"github.com/risknet/risknet/jobs/backtest/simulation"
+	"github.com/risknet/risknet/jobs/backtest/suggest"
+	"github.com/risknet/risknet/jobs/scorecard"
 	"github.com/risknet/risknet/rules"
 )
 

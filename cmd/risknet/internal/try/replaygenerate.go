@@ -6,8 +6,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
-	"github.com/risknet/risknet/internal/backtest/simulation"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/jobs/backtest/simulation"
 )
 
 // million converts between a share and a cli.Percentage.

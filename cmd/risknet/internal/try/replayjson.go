@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
-	"github.com/risknet/risknet/internal/backtest/history"
-	"github.com/risknet/risknet/internal/backtest/simulation"
-	"github.com/risknet/risknet/internal/payment/scorecard"
+	"github.com/risknet/risknet/jobs/backtest/history"
+	"github.com/risknet/risknet/jobs/backtest/simulation"
+	"github.com/risknet/risknet/jobs/scorecard"
 )
 
 type replayJSON struct {

@@ -12,9 +12,9 @@ import (
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/client/listfile"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
-	"github.com/risknet/risknet/internal/backtest/history"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/jobs/backtest/history"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
 )

@@ -7,10 +7,10 @@ import (
 
 	"github.com/jedib0t/go-pretty/v6/table"
 
-	"github.com/risknet/risknet/client/mask"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
-	"github.com/risknet/risknet/internal/backtest/history"
-	"github.com/risknet/risknet/internal/backtest/simulation"
+	"github.com/risknet/risknet/jobs/backtest/history"
+	"github.com/risknet/risknet/jobs/backtest/simulation"
+	"github.com/risknet/risknet/risk/mask"
 )
 
 const maxShownPayees = 10

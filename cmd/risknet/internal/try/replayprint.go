@@ -13,8 +13,8 @@ import (
 
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
-	"github.com/risknet/risknet/internal/backtest/summary"
 	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/jobs/backtest/summary"
 	"github.com/risknet/risknet/rules"
 )
 

@@ -4,7 +4,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
-	"github.com/risknet/risknet/internal/backtest/history"
+	"github.com/risknet/risknet/jobs/backtest/history"
 	"github.com/risknet/risknet/rules"
 )
 

@@ -1,0 +1,127 @@
+package usecase
+
+import (
+	"cmp"
+	"context"
+	"iter"
+	"maps"
+	"slices"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/sys/wallclock"
+	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/listname"
+	paymentoutcome "github.com/risknet/risknet/risk/outcome"
+)
+
+// WarnStillAllowed means that an allow exception covers a subject that the user has just called bad.
+const WarnStillAllowed WarningKind = "still allowed"
+
+const maxStillAllowedWarnings = 10
+
+type kindAndToken struct{ kind, token string }
+
+func keysOfSubject(subject *apiv1.Subject) (keys []kindAndToken) {
+	for _, t := range subject.Tokens {
+		keys = append(keys, kindAndToken{cmp.Or(t.Kind, subject.Kind), string(t.Token)})
+	}
+	return keys
+}
+
+// keysInForce yields the entries of a private list that have not expired.
+func keysInForce(groups []*apiv1.OwnListGroup) iter.Seq[kindAndToken] {
+	now := wallclock.Now().UnixMilli()
+	return func(yield func(kindAndToken) bool) {
+		for _, group := range groups {
+			for token := range slices.Chunk(group.Tokens, len(risk.Token{})) {
+				if group.ExpiresAtMs > now && !yield(kindAndToken{group.Kind, string(token)}) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// privateListsOf returns the imports that give advice about a subject, even if an exception hides them.
+func privateListsOf(ctx context.Context, node *client.Client, subject *apiv1.Subject) (found []*apiv1.OwnList, err error) {
+	entries, err := findListEntries(ctx, node, wantedEntries{}.add("", subject))
+	for _, entry := range entries {
+		if listname.InAdvice(entry.List.Advice) == "" {
+			found = append(found, entry.List)
+		}
+	}
+	return found, err
+}
+
+type allowExceptions map[kindAndToken]*apiv1.Override
+
+// readAllowExceptions serves only warnings, so it ignores errors. A guest, for example, may not read exceptions.
+func readAllowExceptions(ctx context.Context, node *client.Client) allowExceptions {
+	exceptions, _, _ := node.OverridesWithoutListing(ctx, MaxExceptionsToRead)
+	allowed := allowExceptions{}
+	for _, e := range exceptions {
+		if e.Advice != risk.Allow.String() {
+			continue
+		}
+		for _, t := range e.Tokens {
+			allowed[kindAndToken{e.Kind, string(t.Token)}] = e
+		}
+	}
+	return allowed
+}
+
+// warningsFor warns once for each kind and comment of the exceptions that cover one of the keys.
+func (a allowExceptions) warningsFor(keys iter.Seq[kindAndToken]) (w Warnings) {
+	isSeen := map[[2]string]bool{}
+	for key := range keys {
+		e := a[key]
+		if e == nil || isSeen[[2]string{e.Kind, e.Comment}] || len(w) == maxStillAllowedWarnings {
+			continue
+		}
+		isSeen[[2]string{e.Kind, e.Comment}] = true
+		w.add(WarnStillAllowed, i18n.Textf("at least one identifier is still allowed by your exception %[1]q, which hides listings and private lists; to end it, run risknet override remove --kind %[2]s VALUE",
+			e.Comment, e.Kind))
+	}
+	return w
+}
+
+func (l *ownList) warnOfAllowedEntries(ctx context.Context) Warnings {
+	var groups []*apiv1.OwnListGroup
+	for _, part := range l.parts {
+		groups = append(groups, part.Groups...)
+	}
+	allowed := readAllowExceptions(ctx, l.node)
+	maps.DeleteFunc(allowed, func(_ kindAndToken, e *apiv1.Override) bool { return e.ListedAtLeaf != 0 }) // a release yields to the list
+	return allowed.warningsFor(keysInForce(groups))
+}
+
+// WarnOfAllowedFraud warns of allow exceptions for the parties of a payment that was just recorded as fraud.
+// The outcome is stored already, so a failed lookup only loses the warning.
+func WarnOfAllowedFraud(ctx context.Context, node *client.Client, outcome *apiv1.PaymentOutcome, result *apiv1.PaymentOutcomeResult) Warnings {
+	if !paymentoutcome.Parse(outcome.Result).IsFraud() {
+		return nil
+	}
+	allowed := readAllowExceptions(ctx, node)
+	if len(allowed) == 0 {
+		return nil
+	}
+	var decisions []*apiv1.Decision
+	if outcome.DecisionId == "" {
+		decisions, _ = DecisionsWithTransactionID(ctx, node, outcome.TransactionId)
+	} else if d, err := node.Decision(ctx, outcome.DecisionId); err == nil {
+		decisions = append(decisions, d)
+	}
+	hasOtherPayments := len(decisions) > int(result.Decisions)
+	var keys []kindAndToken
+	for _, d := range decisions {
+		if hasOtherPayments && d.LastFinding().GetResult() != outcome.Result {
+			continue
+		}
+		for _, subject := range d.Subjects {
+			keys = append(keys, keysOfSubject(subject)...)
+		}
+	}
+	return allowed.warningsFor(slices.Values(keys))
+}

@@ -1,0 +1,239 @@
+package countersync
+
+import (
+	"context"
+	"errors"
+	"io"
+	"slices"
+	"sync"
+	"time"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/node/base/env"
+	"github.com/risknet/risknet/node/base/siblings"
+	"github.com/risknet/risknet/risk"
+)
+
+const (
+	retryPause = siblings.Interval
+	// maxSilence is how long a follower waits for a response.
+	maxSilence = 3 * heartbeat
+	// maxWaitForCopy is how long a node without counters says that they are incomplete while no sibling
+	// answers. After that its own counts are all that the institution has.
+	maxWaitForCopy = 10 * time.Minute
+)
+
+// Keeper sends this node's payments to its siblings, and counts theirs.
+type Keeper struct {
+	env       *env.Env
+	checker   *check.Checker
+	counters  *check.VelocityCounters // nil if the node counts nothing
+	onAllowed func(*check.Query)
+
+	// firstSiblings has the siblings that the node had when it first found its own record. Only they
+	// can have counted payments that it has missed. It is nil until then.
+	firstSiblings map[risk.ID]bool
+
+	mu        sync.Mutex
+	awaited   map[risk.ID]bool // siblings without whose copy the counts are incomplete
+	waitUntil time.Time        // until then, a sibling is awaited even if it does not answer
+}
+
+// New returns a Keeper. The state must be open, and saved counters must not be loaded yet.
+// onAllowed gets a query with the payer of each payment that a sibling has allowed.
+func New(e *env.Env, checker *check.Checker, onAllowed func(*check.Query)) *Keeper {
+	k := &Keeper{
+		env: e, checker: checker, counters: checker.VelocityCounters(), onAllowed: onAllowed,
+		awaited: map[risk.ID]bool{},
+	}
+	if k.counters == nil {
+		return k
+	}
+	if !k.counters.IsRestoring() {
+		k.waitUntil = time.Now().Add(maxWaitForCopy)
+	}
+	k.findSiblings()
+	return k
+}
+
+// findSiblings returns the siblings. ok is false while the node's own record is unknown.
+func (k *Keeper) findSiblings() (found []*risk.NodeRecord, ok bool) {
+	nodes, err := k.env.Nodes() // an unreadable state raises an alarm elsewhere
+	if err != nil || !slices.ContainsFunc(nodes, func(n *risk.NodeRecord) bool { return n.Node == k.env.ID }) {
+		return nil, false
+	}
+	for _, n := range nodes {
+		if n.Node != k.env.ID && n.Institution == k.env.Institution() {
+			found = append(found, n)
+			k.counters.StartFeed()
+		}
+	}
+	if k.firstSiblings == nil {
+		k.firstSiblings = map[risk.ID]bool{}
+		for _, sibling := range found {
+			k.firstSiblings[sibling.Node] = true
+			k.setAwaited(sibling.Node, true)
+		}
+	}
+	return found, true
+}
+
+func (k *Keeper) setAwaited(sibling risk.ID, isAwaited bool) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if isAwaited {
+		k.awaited[sibling] = true
+	} else {
+		delete(k.awaited, sibling)
+	}
+	k.counters.SetIncomplete(len(k.awaited) > 0)
+}
+
+// Run follows each sibling until ctx is done.
+func (k *Keeper) Run(ctx context.Context) error {
+	if k.counters == nil {
+		return nil
+	}
+	var running sync.WaitGroup
+	defer running.Wait()
+	stops := map[risk.ID]context.CancelFunc{}
+	for ctx.Err() == nil {
+		size := k.checker.Load().Head.Size
+		found, ok := k.findSiblings()
+		if k.firstSiblings == nil { // the node answers as soon as it has its record, so do not be late
+			soon, cancel := context.WithTimeout(ctx, siblings.Interval)
+			_, _ = k.checker.Wait(soon, size+1)
+			cancel()
+			continue
+		}
+		for _, sibling := range found {
+			if stops[sibling.Node] == nil {
+				followCtx, stop := context.WithCancel(ctx)
+				stops[sibling.Node] = stop
+				f := &follower{Keeper: k, sibling: sibling.Node}
+				running.Go(func() { f.run(followCtx) })
+			}
+		}
+		for id, stop := range stops {
+			if ok && !slices.ContainsFunc(found, func(n *risk.NodeRecord) bool { return n.Node == id }) {
+				stop()
+				delete(stops, id)
+				k.setAwaited(id, false)
+			}
+		}
+		env.Pause(ctx, siblings.Interval)
+	}
+	return nil
+}
+
+// follower counts the payments of one sibling.
+type follower struct {
+	*Keeper
+	sibling        risk.ID
+	feed, position uint64 // where to continue; zero until a copy is complete
+	lastWarning    string
+}
+
+func (f *follower) run(ctx context.Context) {
+	defer f.setAwaited(f.sibling, false)
+	// A payment that arrived before the saved ones are loaded would not be recognised among them.
+	for f.counters.IsRestoring() && ctx.Err() == nil {
+		env.Pause(ctx, batchPause)
+	}
+	for ctx.Err() == nil {
+		if err := f.follow(ctx); !errors.Is(err, io.EOF) && ctx.Err() == nil {
+			f.handleFailure(err)
+			env.Pause(ctx, retryPause)
+		}
+	}
+}
+
+func (f *follower) handleFailure(err error) {
+	hasNoPayments := status.Code(err) == codes.Unimplemented // see errNoCounters
+	f.mu.Lock()
+	mustWait := time.Now().Before(f.waitUntil)
+	f.mu.Unlock()
+	hasOverflowed := status.Code(err) == codes.Aborted // the next call brings a copy
+	if hasNoPayments || !mustWait && !hasOverflowed {
+		f.setAwaited(f.sibling, false)
+	}
+	if !hasNoPayments && !siblings.IsNoAnswer(err) && err.Error() != f.lastWarning {
+		f.lastWarning = err.Error()
+		f.env.Log.Warn("failed to copy from another node of this institution", "kind", "payments", "node", f.sibling, "error", err)
+	}
+}
+
+var errNoRecord = status.Error(codes.Unavailable, "the node's record cannot be read")
+
+// follow makes one call. It returns io.EOF if the sibling has ended the call in good order.
+func (f *follower) follow(ctx context.Context) error {
+	records, _ := f.env.Siblings() // read for each call, because the address may change
+	i := slices.IndexFunc(records, func(n *risk.NodeRecord) bool { return n.Node == f.sibling })
+	if i < 0 {
+		return errNoRecord
+	}
+	conn, err := f.env.Dial(records[i])
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	silence := time.AfterFunc(maxSilence, cancel)
+	defer silence.Stop()
+	stream, err := apiv1.NewSiblingsClient(conn).FollowPayments(ctx, &apiv1.FollowPaymentsRequest{Feed: f.feed, Position: f.position})
+	if err != nil {
+		return err
+	}
+	resp, err := stream.Recv()
+	recv := func() (*apiv1.FollowPaymentsResponse, error) {
+		silence.Reset(maxSilence)
+		return stream.Recv()
+	}
+	if err == nil && resp.Copying {
+		resp, err = f.takeCopy(resp, recv)
+	}
+	for ; err == nil; resp, err = recv() {
+		if err := f.applyPayments(resp); err != nil {
+			return err
+		}
+		f.feed, f.position = resp.Feed, resp.Position
+		f.setAwaited(f.sibling, false)
+	}
+	return err
+}
+
+func (f *follower) applyPayments(resp *apiv1.FollowPaymentsResponse) error {
+	now := max(f.env.Now().UnixMilli(), f.checker.Load().Time) // as in a check
+	return f.counters.ApplyFeed(resp.Payments, now, f.onAllowed)
+}
+
+// takeCopy applies the responses from resp on, and returns the first one after the copy.
+func (f *follower) takeCopy(resp *apiv1.FollowPaymentsResponse, recv func() (*apiv1.FollowPaymentsResponse, error)) (_ *apiv1.FollowPaymentsResponse, err error) {
+	// If only the sibling has started again, this node has missed at most its last second.
+	if resp.Feed == f.feed || f.feed == 0 && f.firstSiblings[f.sibling] {
+		f.setAwaited(f.sibling, true)
+	}
+	merged := f.checker.TakeCopy()
+	defer merged.Done()
+	for resp.Copying {
+		if err := f.applyPayments(resp); err != nil {
+			return nil, err
+		}
+		if len(resp.Portion) > 0 {
+			if err := merged.Add(resp.Portion, resp.AtMs); err != nil {
+				return nil, err
+			}
+		}
+		if resp, err = recv(); err != nil {
+			return nil, err
+		}
+	}
+	f.mu.Lock()
+	f.waitUntil = time.Time{} // the copy has the payments of the siblings that are down
+	f.mu.Unlock()
+	return resp, nil
+}

@@ -1,0 +1,150 @@
+// Package ownrules keeps an institution's own rule set on its nodes. Each publication is a shared
+// record that never changes, and the one with the highest id is in force. So siblings agree without
+// asking each other.
+//
+//   - keeper.go: follows the records, and gives the set to the checker
+//   - history.go: the publications
+//   - service.go: the calls
+//   - siblings.go: what a change asks the institution's other nodes
+//   - brake.go: reverts rules that stop too many payments
+//   - baseline.go: the set and the limit with which the brake compares
+//   - entries.go: what the inbox is told
+package ownrules
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/check/brake"
+	"github.com/risknet/risknet/node/base/env"
+	"github.com/risknet/risknet/node/base/shared"
+	"github.com/risknet/risknet/node/serving/hubcall"
+	"github.com/risknet/risknet/node/tasks/conflicts"
+	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/rules"
+)
+
+// Dependencies are the parts of a node that a [Keeper] needs.
+type Dependencies struct {
+	Records *shared.Store
+	Checker *check.Checker
+	State   hubcall.Keys
+	Inbox   conflicts.Inbox
+	// ReporterID returns the institution's reporting id, or zero if the node does not know it.
+	ReporterID func() risk.ID
+	// CopyPayers returns the payers who have had an allowed payment until now.
+	CopyPayers func() *brake.Payers
+}
+
+// Keeper serves the own rule set.
+type Keeper struct {
+	apiv1.UnimplementedOwnRulesServer
+	*env.Env
+	Dependencies
+	records *shared.Set
+	wake    chan struct{}
+
+	applying sync.Mutex
+	current  atomic.Pointer[state] // never nil
+}
+
+// state is what the records mean. It never changes.
+type state struct {
+	history history
+	running *apiv1.OwnPublication // the newest that compiles
+	rules   check.OwnRules
+
+	braked     []*apiv1.BrakeRule
+	isBrakeOff bool
+	watch      *watch // nil unless the brake counts payments
+}
+
+// Open reads the records, and puts the newest set in force.
+func Open(e *env.Env, d Dependencies) (k *Keeper, err error) {
+	k = &Keeper{Env: e, Dependencies: d, wake: make(chan struct{}, 1)}
+	k.current.Store(&state{})
+	k.records, err = d.Records.Open(shared.Kind{
+		Name: "own-rules", MaxRecords: 100_000, MaxBytes: 4 * maxPublications * risk.MaxRuleSetBytes,
+		TombstoneRetention: 180 * 24 * time.Hour,
+		OnChange:           func([]shared.Record) { k.apply() },
+		Count:              func() int { return len(k.current.Load().history) },
+	})
+	if err != nil {
+		return nil, err
+	}
+	k.apply()
+	return k, nil
+}
+
+// apply gives the checker what the records say. It does not touch the disk.
+func (k *Keeper) apply() {
+	k.applying.Lock()
+	defer k.applying.Unlock()
+	old := k.current.Load()
+	next := &state{history: readHistory(k.records), running: noPublication}
+	for _, publication := range next.history {
+		program, err := old.compile(publication)
+		if err == nil {
+			next.running, next.rules.Program = publication, program
+			break
+		}
+		k.Log.Error("an own rule set does not compile on this node, so an earlier one runs; upgrade the node", "set", publication.Set, "error", err)
+	}
+	next.rules.Since = next.running.AtMs
+	k.setBrake(old, next)
+	k.Checker.SetOwnRules(next.rules)
+	k.current.Store(next)
+	if len(next.braked) > len(old.braked) { // no alarm, because the hub reads a node's alarms
+		k.Log.Warn("own rules have stopped too many payments, and are reverted; see risknet rules brake --here", "rules", next.rules.Braked)
+	}
+	k.wakeUp()
+}
+
+// compile returns the program of a publication, or nil if it has no set. It reuses the programs of s.
+func (s *state) compile(p *apiv1.OwnPublication) (*rules.Program, error) {
+	if len(p.GetSource()) == 0 {
+		return nil, nil
+	}
+	for _, program := range []*rules.Program{s.rules.Program, s.rules.Former} {
+		if program != nil && rules.OwnSetID(program.Hash()) == p.Set {
+			return program, nil
+		}
+	}
+	return rules.CompileOwn(p.Source)
+}
+
+// Program returns the program of a set, or nil if the node no longer has it.
+func (k *Keeper) Program(set string) *rules.Program {
+	s := k.current.Load()
+	program, _ := s.compile(s.history.find(set)) // a set that does not compile has never run here
+	return program
+}
+
+func (k *Keeper) wakeUp() {
+	select {
+	case k.wake <- struct{}{}:
+	default:
+	}
+}
+
+const retryInterval = 10 * time.Second
+
+// Run brakes rules and keeps the inbox up to date, until the context ends.
+func (k *Keeper) Run(ctx context.Context) error {
+	for {
+		select {
+		case <-k.wake:
+		case <-time.After(retryInterval):
+		case <-ctx.Done():
+			return nil
+		}
+		if err := errors.Join(k.updateBrake(), k.updateBrakeEntry(), k.reportLostSets()); err != nil {
+			k.Log.Warn("cannot save what has happened to the own rule set; will retry", "error", err)
+		}
+	}
+}

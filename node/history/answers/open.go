@@ -1,0 +1,99 @@
+// Package answers records a node's answers to payment checks, and searches for them across all
+// nodes of the institution. It also records the outcomes of payments, such as charged_back. Package
+// decisions defines the record format and searches a single node.
+//
+// The files are:
+//
+//	open.go          opens the logs in which answers are recorded
+//	service.go       searches all nodes
+//	closedkeys.go    makes the tokens of closed token keys for a search
+//	merchants.go     finds the answers about given payments or a given subject
+//	lateranswers.go  finds payments that were checked again later
+//	peerpayments.go  finds the payments of outcomes at the other nodes
+//	outcomes.go      records outcomes at all nodes
+package answers
+
+import (
+	"context"
+
+	"golang.org/x/sync/errgroup"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/node/base/env"
+	"github.com/risknet/risknet/node/history/feed"
+	"github.com/risknet/risknet/node/serving"
+	"github.com/risknet/risknet/node/serving/checklog"
+	"github.com/risknet/risknet/node/serving/decisions"
+)
+
+// Service implements the API for decisions, which are the stored answers to checks. A node can
+// serve several institutions, and each sees only its own decisions. A request forwarded to another
+// node therefore includes the caller's institution.
+type Service struct {
+	apiv1.UnimplementedDecisionsServer
+	*env.Env
+	Recorder *decisions.Recorder
+	Archive  *decisions.Archive // nil if this node keeps no decisions
+	Checks   *checklog.Log      // nil if the journal is off
+
+	logs    *decisions.Logs // nil if both Archive and Checks are
+	options *decisions.Options
+	keys    *serving.Keys
+	feed    apiv1.FeedServer
+}
+
+// Open opens the logs in the node's data directory. checkWritable returns an error while the node must not
+// write, for example because the disk is nearly full.
+func Open(e *env.Env, checkWritable func() error, keys *serving.Keys) (*Service, error) {
+	s, c := &Service{Env: e, keys: keys}, &e.Config.Decisions
+	if journal := &e.Config.Journal; journal.Keep != 0 && journal.Bytes != 0 {
+		s.Checks = &checklog.Log{Institution: e.Institution(), Keep: journal.Keep, Bytes: journal.Bytes}
+	}
+	s.options = &decisions.Options{Logger: e.Log, Now: e.Now, TrustedTime: e.TrustedTime, Hold: checkWritable, Journal: s.Checks}
+	s.options.FreeBytes, s.options.Reserve = e.FreeBytes, e.Config.Disk.Reserve
+	s.options.Life = e.Life
+	keepsDecisions := c.Keep != 0 && c.Bytes != 0
+	if keepsDecisions {
+		s.options.Keep, s.options.KeepAllowed, s.options.Bytes = c.Keep, c.KeepAllowed, c.Bytes
+	}
+	if keepsDecisions || s.Checks != nil {
+		s.register(keepsDecisions)
+		var err error
+		if s.logs, err = decisions.Open(s.path(""), *s.options); err != nil {
+			return nil, err
+		}
+	}
+	s.feed = feed.Off{Err: ErrDecisionsOff}
+	if keepsDecisions {
+		s.Archive = decisions.NewArchive(s.logs, e.Config.Name, func() int64 { return e.Now().UnixMilli() }, serving.ContainsPersonalIdentifier)
+		s.feed = feed.New(e, s.logs, s.Archive)
+	}
+	// c.Allowed is the maximum number of "allow" answers that are stored per second.
+	s.Recorder = decisions.NewRecorder(decisions.NodeIDPrefixOf(e.ID), s.logs, c.Allowed)
+	return s, nil
+}
+
+// Run writes new answers to disk until the context ends.
+func (s *Service) Run(ctx context.Context) error {
+	if s.logs == nil {
+		return nil
+	}
+	group, ctx := errgroup.WithContext(ctx)
+	group.Go(func() error { return s.logs.Run(ctx) })
+	group.Go(func() error { return s.Recorder.RecordGaps(ctx, s.Now) })
+	return group.Wait()
+}
+
+// Feed returns the service that gives the stored decisions and outcomes oldest first.
+func (s *Service) Feed() apiv1.FeedServer { return s.feed }
+
+// Stats describes the stored decisions.
+func (s *Service) Stats() decisions.Stats { return s.Recorder.Stats(s.Now()) }
+
+// Close closes the logs.
+func (s *Service) Close() error {
+	if s.logs == nil {
+		return nil
+	}
+	return s.logs.Close()
+}

@@ -1,0 +1,515 @@
+package trials
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"sync/atomic"
+	"time"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"github.com/risknet/risknet/api/rpcerror"
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/node/base/env"
+	"github.com/risknet/risknet/node/base/wire"
+	"github.com/risknet/risknet/node/controls/ownrules"
+	"github.com/risknet/risknet/node/history/answers"
+	"github.com/risknet/risknet/node/serving/decisions"
+	"github.com/risknet/risknet/node/serving/hubcall"
+	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/rules"
+)
+
+// State is the part of the replicated state that trials need. The store implements it.
+type State interface {
+	hubcall.Keys
+	rules.PublishedRules
+	FormerPolicy() (*risk.FormerPolicy, error)
+	StagedRules() (risk.StagedRules, error)
+}
+
+// Service replays the payments recorded by the institution's nodes against rule sets and policies.
+type Service struct {
+	apiv1.UnimplementedTrialsServer
+	*env.Env
+	answers *answers.Service
+	checker *check.Checker
+	state   State
+
+	// Brake reports whether this node knows enough payers for the brake to work. It may be nil.
+	Brake interface{ CanBrake() bool }
+	// OwnRules returns an earlier own rule set, or nil. It may be nil.
+	OwnRules interface {
+		Program(set string) *rules.Program
+	}
+	// Counters makes an archive apply outcomes to a checker's counters. If it is nil, trials rebuild no counters.
+	Counters interface {
+		Connect(*decisions.Archive, *check.Checker)
+	}
+
+	refusalJobs    *refusalJobQueue
+	memberRefusals *memberRefusalCollector // nil until OpenMemberRefusals
+
+	// The numbers of hub requests in progress. An answer is recorded only when it is complete, so
+	// the daily limits must include these requests too.
+	runningQuestions, runningDailyRequests atomic.Int32
+}
+
+// NewService returns a Service that reads recorded answers from answerService.
+func NewService(e *env.Env, answerService *answers.Service, checker *check.Checker, state State) *Service {
+	return &Service{Env: e, answers: answerService, checker: checker, state: state, refusalJobs: newRefusalJobQueue()}
+}
+
+const (
+	// maxTrialSeconds bounds the duration of one request.
+	maxTrialSeconds = 600
+	maxExamples     = 100
+	// resultDeliveryTime is the extra time allowed for other nodes' results to arrive.
+	resultDeliveryTime = 5 * time.Second
+	// A trial alternates between running and pausing, to leave CPU time for checks.
+	trialRunDuration   = 5 * time.Millisecond
+	trialPauseDuration = trialRunDuration
+)
+
+// capToDeadline shortens limit so that it ends before ctx's deadline. If one node hangs, the caller
+// then still receives the other nodes' results.
+func capToDeadline(ctx context.Context, limit time.Duration) time.Duration {
+	if deadline, ok := ctx.Deadline(); ok {
+		return min(limit, time.Until(deadline)*9/10)
+	}
+	return limit
+}
+
+// answerProcessor consumes recorded answers and payment outcomes. [Trial] and [RuleHitCounter] implement it.
+type answerProcessor interface {
+	Add(*apiv1.Decision) error
+	Full() bool
+	WantsOutcome(*apiv1.PaymentOutcome) bool
+	SeeOutcome(*apiv1.PaymentOutcome)
+	setPacer(*pacer)
+}
+
+// timeRangeRequest is a request that selects answers by time and has a time limit.
+type timeRangeRequest interface {
+	GetFromMs() int64
+	GetToMs() int64
+	GetSeconds() uint32
+}
+
+func validateTimeRange(req timeRangeRequest, now time.Time) error {
+	switch from := time.UnixMilli(req.GetFromMs()); {
+	case req.GetToMs() != 0 && req.GetFromMs() >= req.GetToMs():
+		return rpcerror.Errorf(problem.Invalid, "to_ms: must be later than from_ms")
+	case from.After(now):
+		return rpcerror.Errorf(problem.Invalid, "from_ms: %s is in the future (the current time is %s); specify an earlier time", from.UTC().Format(time.RFC3339), now.UTC().Format(time.RFC3339))
+	}
+	return nil
+}
+
+func requestTimeLimit(req timeRangeRequest) time.Duration {
+	if req.GetSeconds() == 0 {
+		return maxTrialSeconds * time.Second
+	}
+	return time.Duration(min(req.GetSeconds(), maxTrialSeconds)) * time.Second
+}
+
+// processAnswers feeds the answers that this node recorded for an institution to processor. It
+// records in reach which part of the requested range was covered.
+func (s *Service) processAnswers(ctx context.Context, institution string, req timeRangeRequest, processor answerProcessor, reach *apiv1.Reach) error {
+	archive, started := s.answers.Archive, s.Now()
+	reach.ToMs = cmp.Or(req.GetToMs(), started.UnixMilli()+1)
+	hasWorkedFor := func(d time.Duration) bool { return s.Now().Sub(started) >= d }
+	limit := capToDeadline(ctx, requestTimeLimit(req))             // shorter if we had to wait for another trial
+	isTimeUp := func() bool { return hasWorkedFor(limit * 2 / 3) } // leave a third of the time for the outcomes
+	throttle := pacer{ctx: ctx, workStart: time.Now()}
+	processor.setPacer(&throttle)
+	walk := &decisions.Walk{Institution: institution, From: req.GetFromMs(), To: reach.ToMs,
+		See:  func(d *apiv1.Decision) error { return cmp.Or(throttle.step(), processor.Add(d)) },
+		More: func(int64) bool { return !isTimeUp() && !processor.Full() }}
+	coveredFrom, err := archive.Walk(ctx, walk)
+	if err != nil {
+		return err
+	}
+	walk.From = coveredFrom // skip the outcomes of answers that were not read
+	// Leave a tenth of the time for grouping the checks into payments.
+	keepGoing := func() bool {
+		reach.OutcomesCut = reach.OutcomesCut || throttle.step() != nil || throttle.steps%64 == 0 && hasWorkedFor(limit*9/10)
+		return !reach.OutcomesCut
+	}
+	if err := cmp.Or(archive.Outcomes(ctx, walk, keepGoing, processor.WantsOutcome, processor.SeeOutcome), ctx.Err()); err != nil {
+		return err
+	}
+	reach.FromMs, reach.Institutions = coveredFrom, 1
+	switch retainedFrom := archive.CompleteSince(); {
+	case coveredFrom > max(req.GetFromMs(), retainedFrom) && processor.Full():
+		reach.Cut = "room" // the period was cut short for lack of memory
+	case coveredFrom > max(req.GetFromMs(), retainedFrom) && isTimeUp():
+		reach.Cut = "time" // cut short by the time limit
+	case retainedFrom > req.GetFromMs():
+		reach.FromMs, reach.Cut = max(retainedFrom, coveredFrom), "kept" // cut short because older answers were deleted
+	}
+	reach.OutcomesDeleted = archive.OutcomesSince() > reach.FromMs
+	reach.LeftOut, err = archive.CountMissing(ctx, reach.FromMs, reach.ToMs)
+	return err
+}
+
+// pacer pauses a trial for half of the time, to leave CPU time for checks.
+type pacer struct {
+	ctx       context.Context
+	workStart time.Time
+	steps     int
+}
+
+func (p *pacer) step() error {
+	if p.steps++; p.steps%64 != 0 || time.Since(p.workStart) < trialRunDuration {
+		return nil
+	}
+	if !env.Pause(p.ctx, trialPauseDuration) {
+		return p.ctx.Err()
+	}
+	p.workStart = time.Now()
+	return nil
+}
+
+func (s *Service) TryRules(ctx context.Context, req *apiv1.TryRulesRequest) (*apiv1.TrialResult, error) {
+	asker, err := s.answers.IdentifyRequester(ctx, req.Institution, req.ThisNode)
+	if err != nil {
+		return nil, err
+	}
+	result, err := s.tryRules(ctx, asker, req)
+	if err != nil {
+		return nil, err
+	}
+	if !asker.IsNode { // a user does not need the fields that nodes use to merge results
+		StripTrialMergeData(result)
+	}
+	return result, nil
+}
+
+// tryRules runs a trial on all of the institution's nodes and returns the exact totals.
+func (s *Service) tryRules(ctx context.Context, asker answers.Requester, req *apiv1.TryRulesRequest) (*apiv1.TrialResult, error) {
+	if req.Own && asker.Institution != s.Institution() {
+		return nil, errOwnRulesOfOthers
+	}
+	candidate, err := s.parseRulesOrPolicy(req)
+	if err != nil {
+		return nil, err
+	}
+	if trial := s.rebuildingTrial(candidate, exampleLimit(req)); trial != nil && !asker.OnlyThisNode {
+		return s.tryOnMergedHistory(ctx, trial, req)
+	}
+	siblingReq := &apiv1.TryRulesRequest{Source: req.Source, FromMs: req.FromMs, ToMs: req.ToMs, Seconds: req.Seconds, Examples: req.Examples, ThisNode: true, Institution: asker.Institution, Policy: req.Policy, Own: req.Own}
+	parts, missing, err := runOnAllNodes(ctx, s, asker, req, func(ctx context.Context) (*apiv1.TrialResult, error) {
+		return s.tryLocally(ctx, asker.Institution, candidate, req)
+	},
+		func(ctx context.Context, c apiv1.TrialsClient) (*apiv1.TrialResult, error) {
+			return c.TryRules(ctx, siblingReq)
+		})
+	if err != nil {
+		return nil, err
+	}
+	result := &apiv1.TrialResult{}
+	for _, part := range parts {
+		MergeTrials(result, part)
+	}
+	result.Examples = ChooseExamples(result.Examples, exampleLimit(req))
+	// A brake at one node holds at all, so an institution lacks it only if each of its nodes does.
+	result.Reach.WithoutBrake /= uint32(len(parts))
+	result.Reach.Institutions, result.Reach.Missing = 1, append(result.Reach.Missing, missing...)
+	if req.Own {
+		newRuleChanges(s.checker.Load().OwnRules().Program, candidate.program).markMissingDecisions(result)
+	} else {
+		markPartialCoverage(result)
+	}
+	return result, nil
+}
+
+func exampleLimit(req *apiv1.TryRulesRequest) int { return int(min(req.Examples, maxExamples)) }
+
+// candidate is the rule set or the policy being tried. Either program or policy is set.
+type candidate struct {
+	program *rules.Program
+	policy  *risk.Policy
+	isOwn   bool
+}
+
+func (s *Service) parseRulesOrPolicy(req *apiv1.TryRulesRequest) (c candidate, err error) {
+	err = wire.KnownFieldsOnly(req)
+	if err == nil && len(req.Source) > risk.MaxRuleSetBytes {
+		err = problem.Errorf("source: the rule set has %d bytes; at most %d are allowed", len(req.Source), risk.MaxRuleSetBytes)
+	}
+	if err == nil && len(req.Source) > 0 && len(req.Policy) > 0 {
+		err = problem.Errorf("policy: a trial tests either a rule set or a policy; specify only one of them")
+	}
+	if err == nil {
+		err = validateTimeRange(req, s.Now())
+	}
+	switch {
+	case err != nil:
+	case req.Own:
+		c.isOwn = true
+		if c.program, err = rules.CompileOwn(req.Source); err != nil {
+			err = fmt.Errorf("source: %w", err)
+		}
+	case len(req.Policy) == 0:
+		if c.program, err = rules.CompileReceived(s.state, req.Source); err != nil {
+			err = fmt.Errorf("source: %w", err)
+		}
+	default:
+		if c.policy, err = risk.DecodePolicy(req.Policy); err == nil {
+			err = c.policy.Check()
+		}
+		if err != nil {
+			err = fmt.Errorf("policy: %w", err)
+		}
+	}
+	if _, ok := status.FromError(err); !ok {
+		err = rpcerror.From(err, problem.Invalid)
+	}
+	return c, err
+}
+
+func (s *Service) tryLocally(ctx context.Context, institution string, c candidate, req *apiv1.TryRulesRequest) (*apiv1.TrialResult, error) {
+	view := s.checker.Load()
+	trial, err := s.newTrial(view, c, exampleLimit(req))
+	if err != nil {
+		return nil, err
+	}
+	reach := &apiv1.Reach{}
+	if err := s.processAnswers(ctx, institution, req, trial, reach); err != nil {
+		return nil, err
+	}
+	result := trial.Result()
+	reach.Payments = result.Reach.Payments
+	result.Reach = reach
+	if c.policy != nil {
+		hash := sha256.Sum256(req.Policy)
+		result.Hash = hash[:]
+	} else if s.Brake != nil && !s.Brake.CanBrake() {
+		reach.WithoutBrake = 1
+	}
+	return result, nil
+}
+
+func (s *Service) newTrial(view *check.View, c candidate, examples int) (*Trial, error) {
+	if c.policy != nil {
+		policies, err := s.knownPolicies(view)
+		return NewPolicyTrial(view.Program, c.policy, examples, s.checker.NewPastListings(), policies...), err
+	}
+	if c.isOwn {
+		return s.newOwnTrial(view.OwnRules().Program, c.program, examples).withView(view), nil
+	}
+	active, _, err := s.activeAndStagedRules() // during a staged rollout, compare with the set being replaced
+	return New(active, c.program, examples, s.lookupRecordedCounters).withView(view), err
+}
+
+// knownPolicies returns the active policy, followed by any earlier policies still in the state.
+func (s *Service) knownPolicies(view *check.View) ([]*risk.Policy, error) {
+	policies := []*risk.Policy{view.Policy()}
+	former, err := s.state.FormerPolicy()
+	if err != nil {
+		return policies, err
+	}
+	if former != nil {
+		policies = append(policies, &former.Policy)
+	}
+	network, err := s.state.Network()
+	if err == nil && network != nil {
+		policies = append(policies, risk.PolicyOf(network.Protocol))
+	}
+	return policies, err
+}
+
+// CountHits counts how many recorded payments each active rule has matched.
+func (s *Service) CountHits(ctx context.Context, req *apiv1.CountHitsRequest) (*apiv1.HitsResult, error) {
+	asker, err := s.answers.IdentifyRequester(ctx, req.Institution, req.ThisNode)
+	if err != nil {
+		return nil, err
+	}
+	result, err := s.countHits(ctx, asker, req)
+	if err != nil {
+		return nil, err
+	}
+	if !asker.IsNode {
+		StripHitsMergeData(result)
+	}
+	return result, nil
+}
+
+func (s *Service) countHits(ctx context.Context, asker answers.Requester, req *apiv1.CountHitsRequest) (*apiv1.HitsResult, error) {
+	if err := wire.KnownFieldsOnly(req); err != nil {
+		return nil, rpcerror.From(err, problem.Invalid)
+	}
+	if err := validateTimeRange(req, s.Now()); err != nil {
+		return nil, err
+	}
+	if req.Own && asker.Institution != s.Institution() {
+		return nil, errOwnRulesOfOthers
+	}
+	siblingReq := &apiv1.CountHitsRequest{FromMs: req.FromMs, ToMs: req.ToMs, Seconds: req.Seconds, ThisNode: true, Institution: asker.Institution, Own: req.Own}
+	parts, missing, err := runOnAllNodes(ctx, s, asker, req, func(ctx context.Context) (*apiv1.HitsResult, error) {
+		return s.countHitsLocally(ctx, asker.Institution, req)
+	},
+		func(ctx context.Context, c apiv1.TrialsClient) (*apiv1.HitsResult, error) {
+			return c.CountHits(ctx, siblingReq)
+		})
+	if err != nil {
+		return nil, err
+	}
+	result := &apiv1.HitsResult{}
+	for _, part := range parts {
+		MergeHits(result, part)
+	}
+	result.Reach.Institutions, result.Reach.Missing = 1, append(result.Reach.Missing, missing...)
+	return result, nil
+}
+
+var errNoRules = rpcerror.Errorf(problem.WrongState, "rules: no rule set is active, so there are no hits to count; see risknet rules history")
+
+func (s *Service) newHitCounter(isOwn bool) (*RuleHitCounter, error) {
+	if isOwn {
+		program := s.checker.Load().OwnRules().Program
+		if program == nil {
+			return nil, ownrules.ErrNoSet
+		}
+		return s.newOwnHits(program), nil
+	}
+	program, staged, err := s.activeAndStagedRules()
+	if err != nil {
+		return nil, err
+	}
+	if program == nil {
+		return nil, errNoRules
+	}
+	hits := NewHits(program, func(version uint32) map[string]bool {
+		source, _, err := s.state.RuleSource(version)
+		if err != nil || source == nil {
+			return nil
+		}
+		oldSet, err := rules.Parse(source)
+		if err != nil {
+			return nil
+		}
+		return rulesWithSameCondition(program, oldSet)
+	})
+	if staged != nil {
+		hits.AddStaged(staged)
+	}
+	return hits, nil
+}
+
+func (s *Service) countHitsLocally(ctx context.Context, institution string, req *apiv1.CountHitsRequest) (*apiv1.HitsResult, error) {
+	hits, err := s.newHitCounter(req.Own)
+	if err != nil {
+		return nil, err
+	}
+	reach := &apiv1.Reach{}
+	if err := s.processAnswers(ctx, institution, req, hits, reach); err != nil {
+		return nil, err
+	}
+	result := hits.Result()
+	reach.Payments = result.Reach.Payments
+	result.Reach = reach
+	return result, nil
+}
+
+// runOnAllNodes runs a request concurrently on this node and on its siblings, the institution's
+// other nodes. missing lists the nodes that returned no result.
+func runOnAllNodes[Out any](ctx context.Context, s *Service, asker answers.Requester, req timeRangeRequest, runLocal func(context.Context) (Out, error), runRemote func(context.Context, apiv1.TrialsClient) (Out, error)) (parts []Out, missing []*apiv1.Missing, err error) {
+	var siblings []*risk.NodeRecord
+	if !asker.OnlyThisNode {
+		if siblings, err = s.Siblings(); err != nil {
+			return nil, nil, err
+		}
+	}
+	ctx, cancel := context.WithTimeout(ctx, capToDeadline(ctx, requestTimeLimit(req)+resultDeliveryTime))
+	defer cancel()
+	type siblingResults struct {
+		results []Out
+		errs    []error
+	}
+	done := make(chan siblingResults, 1)
+	go func() {
+		results, errs := env.CallEach(s.Env, siblings, func(conn grpc.ClientConnInterface) (Out, error) { return runRemote(ctx, apiv1.NewTrialsClient(conn)) })
+		done <- siblingResults{results, errs}
+	}()
+	localResult, localErr := runLocally(ctx, s, runLocal)
+	remote := <-done
+	for i, err := range remote.errs {
+		if err == nil {
+			parts = append(parts, remote.results[i])
+		} else {
+			missing = append(missing, newMissing(siblings[i].Name, missingReason(err)))
+		}
+	}
+	if localErr == nil {
+		return append(parts, localResult), missing, nil
+	}
+	if !errors.Is(localErr, answers.ErrDecisionsOff) {
+		return nil, nil, localErr
+	}
+	if len(parts) == 0 {
+		return nil, nil, noResultError(missing)
+	}
+	return parts, missing, nil // this node records no decisions, so it is not listed as missing
+}
+
+// noResultError returns the error to report when this node records no decisions and no sibling has
+// returned a result. If a sibling might have decisions, the error reports why that sibling failed.
+func noResultError(missing []*apiv1.Missing) error {
+	for _, node := range missing {
+		if node.Why != missingReason(answers.ErrDecisionsOff).String() {
+			return rpcerror.Errorf(problem.WrongState, "this node keeps no decisions, and %s returned no result: %s", node.Name, i18n.Pair(node.Why, node.WhyZh))
+		}
+	}
+	return answers.ErrDecisionsOff
+}
+
+var errBusy = rpcerror.Errorf(problem.WrongState, "this node is busy with another trial; try again when that trial has finished")
+
+// runLocally waits until no other trial is running on this node, and then calls runLocal.
+func runLocally[Out any](ctx context.Context, s *Service, runLocal func(context.Context) (Out, error)) (result Out, err error) {
+	if s.answers.Archive == nil {
+		return result, answers.ErrDecisionsOff
+	}
+	release, err := s.answers.Archive.LockWalk(ctx)
+	if err != nil {
+		return result, errBusy
+	}
+	defer release()
+	result, err = runLocal(ctx)
+	if err != nil && status.Code(err) == codes.Unknown {
+		err = answers.LookupError(err)
+	}
+	return result, err
+}
+
+// unreachableReason is reported for a node or a member that cannot be reached.
+const unreachableReason = "cannot be reached"
+
+// missingReason explains to the user why a node returned no result. The text is displayed after the
+// name of the node or member.
+func missingReason(err error) i18n.Text {
+	st := status.Convert(err)
+	switch st.Code() {
+	case codes.FailedPrecondition, codes.ResourceExhausted, codes.PermissionDenied, codes.InvalidArgument, codes.Unauthenticated:
+		return i18n.Pair(st.Message(), cmp.Or(problem.Chinese(err), rpcerror.Chinese(st)))
+	case codes.DeadlineExceeded, codes.Canceled:
+		return i18n.Textf("did not answer in time")
+	case codes.Unavailable:
+		return i18n.Textf(unreachableReason)
+	}
+	return i18n.Textf("failed to answer; see the node's log")
+}
+
+func newMissing(name string, reason i18n.Text) *apiv1.Missing {
+	return &apiv1.Missing{Name: name, Why: reason.String(), WhyZh: reason.Chinese()}
+}

@@ -1,0 +1,54 @@
+package checklog
+
+import (
+	"cmp"
+
+	"google.golang.org/protobuf/encoding/protowire"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/risk/payment"
+)
+
+// The record of an outcome is 'o', an encoded apiv1.PaymentOutcome, and the institution's name in a field that the
+// message reserves. Releases up to v0.4.0 neither write nor read that field.
+const (
+	outcomeKind      = 'o'
+	institutionField = 100
+)
+
+// EncodeOutcome returns the record of an institution's outcome.
+func EncodeOutcome(o *apiv1.PaymentOutcome, institution string) ([]byte, error) {
+	message, err := o.MarshalVT()
+	record := append([]byte{outcomeKind}, message...)
+	return appendText(record, institutionField, institution), err
+}
+
+// ReadOutcome returns nil for other kinds of records. The institution is empty in a record of an earlier release.
+func ReadOutcome(record []byte) (o *apiv1.PaymentOutcome, institution string) {
+	if len(record) == 0 || record[0] != outcomeKind {
+		return nil, ""
+	}
+	o = &apiv1.PaymentOutcome{}
+	if o.UnmarshalVT(record[1:]) != nil {
+		return nil, ""
+	}
+	unknown := o.ProtoReflect().GetUnknown()
+	if number, _, size := protowire.ConsumeTag(unknown); number == institutionField {
+		institution, _ = protowire.ConsumeString(unknown[size:])
+	}
+	o.ProtoReflect().SetUnknown(nil)
+	return o, institution
+}
+
+// AuthorizationMillis is how far back the checks of an authorization are sought first: a day for the result to
+// arrive, and a day in which checks can repeat a payment.
+const AuthorizationMillis = 2 * payment.RepeatWindowMillis
+
+// FirstSearchFrom returns the time from which the checks of an outcome's payment are sought first. It is zero for a
+// finding, which may be about any stored payment.
+func FirstSearchFrom(o *apiv1.PaymentOutcome, now int64) int64 {
+	if !apiv1.IsAuthorizationResult(o.Result) {
+		return 0
+	}
+	return min(now, cmp.Or(o.AtMs, now), cmp.Or(o.PaidFromMs, o.PaidToMs, now)) - AuthorizationMillis
+}

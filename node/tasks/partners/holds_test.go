@@ -1,0 +1,247 @@
+package partners
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/risknet/risknet/api/partner"
+	apiv1 "github.com/risknet/risknet/api/v1"
+)
+
+// A hold stops the payout for a purchase order, at the request of the payer's institution. A
+// message's field About is the id of its hold.
+
+// The payer of an order is a customer of only one institution, so only one institution's request to
+// hold the order can be granted.
+func TestOneOrderIsHeldForOneInstitution(t *testing.T) {
+	member := newTestMember(t)
+	first, second := member.newMessage(1, "acquirer", partner.Ask), member.newMessage(2, "third", partner.Ask)
+	second.Orders = first.Orders
+	member.deliverAs("acquirer", member.signAs("acquirer", first))
+	member.deliverAs("third", member.signAs("third", second))
+	for _, c := range []struct{ about, payer, want string }{{first.About, "acquirer", ""}, {second.About, "third", "paid_by: the money for order A-1 is already held for acquirer"}} {
+		if _, err := member.answerHoldAsEmployee(&apiv1.AnswerHoldRequest{Id: c.about, Answer: partner.Allow}); err != nil {
+			t.Fatal(err)
+		}
+		_, err := member.answerHoldAsEmployee(&apiv1.AnswerHoldRequest{Id: c.about, Answer: partner.Held, Amount: 500, PaidBy: c.payer, OrderAmount: 500})
+		if c.want == "" && err != nil || c.want != "" && (err == nil || !strings.Contains(err.Error(), c.want)) {
+			t.Errorf("held for %s: %v, want %q", c.payer, err, c.want)
+		}
+	}
+}
+
+// A person can answer from a page that is out of date, because a colleague has answered or the
+// partner has changed its request. So an answer states in Said how many messages about the hold the
+// person has seen.
+func TestStaleAnswerIsRefused(t *testing.T) {
+	member := newTestMember(t)
+	holdRequest := member.newMessage(1, "acquirer", partner.Ask)
+	member.deliverAs("acquirer", member.signAs("acquirer", holdRequest))
+	for _, req := range []*apiv1.AnswerHoldRequest{{Answer: partner.Allow}, {Answer: partner.Held, Amount: 500, PaidBy: "acquirer", OrderAmount: 500}} {
+		req.Id = holdRequest.About
+		if _, err := member.answerHoldAsEmployee(req); err != nil {
+			t.Fatal(err)
+		}
+	}
+	extension := member.newMessage(1, "acquirer", partner.Extend)
+	extension.AtMs, extension.Reference, extension.UntilMs = extension.AtMs+10, "court 7", extension.AtMs+200*3_600_000
+	member.deliverAs("acquirer", member.signAs("acquirer", extension))
+	if _, err := member.answerHoldAsEmployee(&apiv1.AnswerHoldRequest{Id: holdRequest.About, Answer: partner.Allow, Said: 3}); err == nil || !strings.Contains(err.Error(), "has just changed the hold") {
+		t.Errorf("a person has allowed an extension without having seen it: %v", err)
+	}
+	for range 2 { // a button can be pressed twice
+		if _, err := member.answerHoldAsEmployee(&apiv1.AnswerHoldRequest{Id: holdRequest.About, Answer: partner.Allow, Said: 4}); err != nil {
+			t.Error(err)
+		}
+	}
+}
+
+// A person can correct a mistaken refusal, including the refusal of an extension. A permission
+// given before the refusal is no longer valid.
+func TestPersonCanCorrectRefusal(t *testing.T) {
+	member := newTestMember(t)
+	holdRequest := member.newMessage(1, "acquirer", partner.Ask)
+	member.deliverAs("acquirer", member.signAs("acquirer", holdRequest))
+	answer := func(want string, req *apiv1.AnswerHoldRequest) *apiv1.Hold {
+		t.Helper()
+		req.Id = holdRequest.About
+		h, err := member.answerHoldAsEmployee(req)
+		if want == "" && err != nil || want != "" && (err == nil || !strings.Contains(err.Error(), want)) {
+			t.Errorf("%s: %v, want %q", req.Answer, err, want)
+		}
+		return h
+	}
+	newHeldAnswer := func() *apiv1.AnswerHoldRequest {
+		return &apiv1.AnswerHoldRequest{Answer: partner.Held, Amount: 500, PaidBy: " Acquirer", OrderAmount: 500}
+	}
+	answer("", &apiv1.AnswerHoldRequest{Answer: partner.Allow})
+	answer("", &apiv1.AnswerHoldRequest{Answer: partner.Refused, Reason: "no_balance"})
+	answer("was approved and then refused", newHeldAnswer())
+	answer("", &apiv1.AnswerHoldRequest{Answer: partner.Allow})
+	unknownPayer := newHeldAnswer()
+	unknownPayer.PaidBy = "nobody"
+	answer("If the payer is a customer of acquirer", unknownPayer)
+	answer("", newHeldAnswer())
+
+	extension := member.newMessage(1, "acquirer", partner.Extend)
+	extension.AtMs, extension.Reference, extension.UntilMs = extension.AtMs+1000, "court 7", extension.AtMs+200*3_600_000
+	member.deliverAs("acquirer", member.signAs("acquirer", extension))
+	answer("", &apiv1.AnswerHoldRequest{Answer: partner.Refused})
+	answer("", &apiv1.AnswerHoldRequest{Answer: partner.Allow})
+	if h := answer("", newHeldAnswer()); h.GetHeldUntilMs() != extension.UntilMs {
+		t.Errorf("held until %d, want %d", h.GetHeldUntilMs(), extension.UntilMs)
+	}
+}
+
+func TestRepeatedAnswerKeepsEarlierNote(t *testing.T) {
+	member := newTestMember(t)
+	holdRequest := member.newMessage(1, "acquirer", partner.Ask)
+	member.deliverAs("acquirer", member.signAs("acquirer", holdRequest))
+	for _, c := range []struct{ words, want string }{{"spent at noon", "spent at noon"}, {"", "spent at noon"}, {"spent at ten", "spent at ten"}} {
+		h, err := member.answerHoldAsEmployee(&apiv1.AnswerHoldRequest{Id: holdRequest.About, Answer: partner.Refused, Reason: "no_balance", Words: c.words})
+		if err != nil || h.AnswerWords != c.want {
+			t.Errorf("after %q the answer has the words %q (%v), want %q", c.words, h.GetAnswerWords(), err, c.want)
+		}
+	}
+}
+
+func TestSecondRequestDoesNotReplaceOpenOne(t *testing.T) {
+	member := newTestMember(t)
+	requestHold := func(change func(*apiv1.AskHoldRequest)) (*apiv1.Hold, error) {
+		req := &apiv1.AskHoldRequest{Partner: "acquirer", Order: "A-1", Amount: 500, Currency: "CNY", Code: 12, Words: "call 13800138000"}
+		change(req)
+		return member.AskHold(t.Context(), req)
+	}
+	first, err := requestHold(func(*apiv1.AskHoldRequest) {})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if repeated, err := requestHold(func(*apiv1.AskHoldRequest) {}); err != nil || repeated.Id != first.Id {
+		t.Errorf("%v, %v", repeated, err)
+	}
+	for field, change := range map[string]func(*apiv1.AskHoldRequest){
+		"amount": func(req *apiv1.AskHoldRequest) { req.Amount++ }, "hours": func(req *apiv1.AskHoldRequest) { req.Hours = 5 }, "words": func(req *apiv1.AskHoldRequest) { req.Words = "another" },
+		"reference": func(req *apiv1.AskHoldRequest) { req.Reference, req.UntilMs = "court 7", member.now.UnixMilli()+1e9 },
+	} {
+		if _, err := requestHold(change); err == nil || !strings.Contains(err.Error(), "withdraw it first") {
+			t.Errorf("different %s: got %v, want a request to withdraw first", field, err)
+		}
+	}
+}
+
+func TestWaitingTimesAreMeasured(t *testing.T) {
+	member := newTestMember(t)
+	wantTimes := func(asked, undelivered time.Duration) {
+		t.Helper()
+		if gotAsked, gotUndelivered := member.WaitingTimes(); gotAsked != asked || gotUndelivered != undelivered {
+			t.Errorf("%s and %s, want %s and %s", gotAsked, gotUndelivered, asked, undelivered)
+		}
+	}
+	wantTimes(0, 0)
+	first := member.newMessage(1, "acquirer", partner.Ask)
+	member.deliverAs("acquirer", member.signAs("acquirer", first))
+	member.now = member.now.Add(time.Hour)
+	member.deliverAs("acquirer", member.signAs("acquirer", member.newMessage(2, "acquirer", partner.Ask)))
+	wantTimes(time.Hour, 0)
+	if _, err := member.answerHoldAsEmployee(&apiv1.AnswerHoldRequest{Id: first.About, Answer: partner.Refused, Reason: "no_balance"}); err != nil {
+		t.Fatal(err)
+	}
+	member.now = member.now.Add(time.Minute)
+	wantTimes(time.Minute, time.Minute)
+}
+
+// Each request by police or a court for a longer hold gets a new inbox entry, even if an earlier one was answered.
+func TestEachExtensionRequestGetsEntry(t *testing.T) {
+	member := newTestMember(t)
+	holdRequest := member.newMessage(1, "acquirer", partner.Ask)
+	member.deliverAs("acquirer", member.signAs("acquirer", holdRequest))
+	wantEntry := func(want string) {
+		t.Helper()
+		e := member.inbox.Get("hold-" + holdRequest.About)
+		if got := e.GetWhat() + " " + e.GetState(); got != want {
+			t.Errorf("got entry %q, want %q", got, want)
+		}
+	}
+	answer := func(req *apiv1.AnswerHoldRequest) {
+		t.Helper()
+		req.Id = holdRequest.About
+		if _, err := member.answerHoldAsEmployee(req); err != nil {
+			t.Fatal(err)
+		}
+	}
+	allowAndHold := func() {
+		t.Helper()
+		answer(&apiv1.AnswerHoldRequest{Answer: partner.Allow})
+		wantEntry("hold_allowed new")
+		answer(&apiv1.AnswerHoldRequest{Answer: partner.Held, Amount: 500, PaidBy: "acquirer", OrderAmount: 500})
+		wantEntry("hold_allowed done")
+	}
+	wantEntry("hold_asked new")
+	allowAndHold()
+	for i := range int64(2) {
+		extension := member.newMessage(1, "acquirer", partner.Extend)
+		extension.AtMs, extension.Reference, extension.UntilMs = extension.AtMs+1000*(i+1), "court 7", extension.AtMs+(200+i)*3_600_000
+		member.deliverAs("acquirer", member.signAs("acquirer", extension))
+		wantEntry("hold_longer new")
+		allowAndHold()
+	}
+}
+
+// If a hold was allowed and the money was not held in time, its entry is closed.
+func TestEntryIsClosedWhenAllowedHoldLapses(t *testing.T) {
+	member := newTestMember(t)
+	holdRequest := member.newMessage(1, "acquirer", partner.Ask)
+	member.deliverAs("acquirer", member.signAs("acquirer", holdRequest))
+	for _, req := range []*apiv1.AnswerHoldRequest{{Answer: partner.Refused, Reason: "no_balance"}, {Answer: partner.Allow}} {
+		req.Id = holdRequest.About
+		if _, err := member.answerHoldAsEmployee(req); err != nil {
+			t.Fatal(err)
+		}
+	}
+	wantEntryState := func(want string) {
+		t.Helper()
+		if e := member.inbox.Get("hold-" + holdRequest.About); e.GetState() != want {
+			t.Errorf("got entry %v, want state %s", e, want)
+		}
+	}
+	wantEntryState("new")
+	member.now = member.now.Add(partner.AnswerWithin)
+	changedThreads, err := member.messageStore.Tick(true)
+	if err == nil {
+		err = member.updateInboxEntries(changedThreads)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	wantEntryState("done")
+}
+
+// A cursor is valid only at the node that issued it. At any other node, the list starts from the beginning.
+func TestCursorOfAnotherNodeRestartsFromBeginning(t *testing.T) {
+	member := newTestMember(t)
+	for i := range 3 {
+		member.deliverAs("acquirer", member.signAs("acquirer", member.newMessage(i, "acquirer", partner.Ask)))
+	}
+	listAfter := func(cursor uint64, newestFirst bool) (orders []string, next uint64) {
+		t.Helper()
+		response, err := member.ListHolds(t.Context(), &apiv1.ListHoldsRequest{After: cursor, Limit: 2, NewestFirst: newestFirst})
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, h := range response.Holds {
+			orders, next = append(orders, h.Order), h.Cursor
+		}
+		return orders, next
+	}
+	for _, newestFirst := range []bool{false, true} {
+		first, next := listAfter(0, newestFirst)
+		if last, _ := listAfter(next, newestFirst); len(last) != 1 || slices.Contains(first, last[0]) {
+			t.Errorf("got pages %q and %q, want one new order on the second", first, last)
+		}
+		if restarted, _ := listAfter(next+1, newestFirst); !slices.Equal(restarted, first) {
+			t.Errorf("with another node's cursor: got %q, want %q", restarted, first)
+		}
+	}
+}

@@ -1,0 +1,272 @@
+package payment
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/outcome"
+)
+
+// Group folds the checks of one institution into payments, oldest first. It sorts checks by time, and
+// keeps their order within a millisecond. The result is exact only for transaction ids whose checks are
+// all present.
+func Group[S any](checks []*Check[S]) []*Payment[S] {
+	return slices.DeleteFunc(GroupAll(checks), func(p *Payment[S]) bool { return !p.IsCounted() })
+}
+
+// GroupAll is like [Group], but also groups the checks that belong to no counted payment, such as a lone
+// check in phase post. Those can have outcomes too. Payments that are known only from a finding come last.
+func GroupAll[S any](checks []*Check[S]) (payments []*Payment[S]) {
+	slices.SortStableFunc(checks, func(a, b *Check[S]) int { return cmp.Compare(a.groupingOrder(), b.groupingOrder()) })
+	orders := map[orderKey]*order[S]{}
+	for _, c := range checks {
+		key, hasKey := keyOf(c)
+		o := orders[key]
+		if o == nil {
+			o = &order[S]{}
+			if hasKey {
+				orders[key] = o
+			}
+		}
+		if started := o.add(c); started != nil {
+			payments = append(payments, started)
+		}
+	}
+	for _, o := range orders {
+		o.dropCopiedAuthorizations()
+	}
+	return payments
+}
+
+// orderKey is the transaction id, or else the other fields.
+type orderKey struct {
+	transactionID, currency string
+	payer, payee            uint64
+	amount                  int64
+}
+
+// keyOf returns false if no other check can be about the same payment.
+func keyOf[S any](c *Check[S]) (orderKey, bool) {
+	if c.TransactionID != "" {
+		return orderKey{transactionID: c.TransactionID}, true
+	}
+	hasPayerRole := func(id Identifier) bool { return id.Role == risk.RolePayer }
+	payer := cmp.Or(c.Parties.lowest(Identifier.isPayer), c.Parties.lowest(hasPayerRole))
+	payee := c.Parties.Payee()
+	if !c.IsPayment() || payer.Kind == 0 || payee.Kind == 0 || c.Amount == 0 {
+		return orderKey{}, false
+	}
+	return orderKey{currency: c.Currency, payer: payer.Hash, payee: payee.Hash, amount: c.Amount}, true
+}
+
+// HashWithoutID takes the place of a missing transaction id: it is equal for all checks that can be
+// about one payment. ok is false if no other check can be.
+func (c *Check[S]) HashWithoutID() (hash uint64, ok bool) {
+	const multiplier = 0x9e3779b97f4a7c15
+	key, ok := keyOf(c)
+	return (key.payer*multiplier+key.payee)*multiplier + uint64(key.amount), ok
+}
+
+// maxCompared keeps grouping linear if many terminals use one transaction id. Beyond the newest
+// payments with its id, a check is compared only with payments that have exactly its parties.
+const maxCompared = 64
+
+// order holds the payments with one key.
+type order[S any] struct {
+	recent []*Payment[S]
+	older  map[uint64][]*Payment[S] // by the fingerprint of their parties
+}
+
+// add returns the payment that c starts, or nil.
+func (o *order[S]) add(c *Check[S]) (started *Payment[S]) {
+	candidates := o.recent
+	if older := o.older[c.Parties.fingerprint()]; older != nil {
+		candidates = slices.Concat(older[max(0, len(older)-maxCompared):], o.recent)
+	}
+	p := best(candidates, func(p *Payment[S]) int { return p.fit(c) })
+	if c.IsRefund {
+		if p != nil && !p.hasRefund(c) {
+			p.Refunds = append(p.Refunds, c)
+		}
+		return nil
+	}
+	if p == nil {
+		p = o.start(c)
+		started = p
+	}
+	p.add(c)
+	return started
+}
+
+func (o *order[S]) start(c *Check[S]) *Payment[S] {
+	if len(o.recent) == maxCompared {
+		if o.older == nil {
+			o.older = map[uint64][]*Payment[S]{}
+		}
+		key := o.recent[0].Parties.fingerprint()
+		o.older[key] = append(o.older[key], o.recent[0])
+		o.recent = o.recent[1:]
+	}
+	p := &Payment[S]{Amount: c.Amount, CountedAmount: c.Amount, secondAmount: c.Amount}
+	o.recent = append(o.recent, p)
+	return p
+}
+
+// best returns the last payment with the highest score, or nil if all score zero.
+func best[S any](payments []*Payment[S], score func(*Payment[S]) int) (found *Payment[S]) {
+	highest := 1
+	for _, p := range payments {
+		if s := score(p); s >= highest {
+			found, highest = p, s
+		}
+	}
+	return found
+}
+
+// rank returns a positive score in which each preference outweighs all later ones.
+func rank(preferences ...bool) int {
+	score := 1
+	for _, holds := range preferences {
+		score *= 2
+		if holds {
+			score++
+		}
+	}
+	return score
+}
+
+// fit scores how well a check with the payment's key fits it. Zero means that it does not.
+func (p *Payment[S]) fit(c *Check[S]) int {
+	first := p.First()
+	if c.TransactionID == "" {
+		if distance(c.PaidAtMs(), first.PaidAtMs()) > minuteMillis {
+			return 0
+		}
+		return rank()
+	}
+	if p.Parties.Differ(c.Parties) {
+		return 0
+	}
+	hasAmount := p.HasAmount(c.Amount)
+	isNear := c.isWithinDayOf(first)
+	switch {
+	case c.IsPayment():
+		isRepeat := p.IsCounted() && c.Currency == first.Currency && isNear && (hasAmount || p.isFirstIn(c))
+		if isRepeat && !p.endedBefore(c) {
+			return rank(hasAmount)
+		}
+	case c.Currency != "" && first.Currency != "" && c.Currency != first.Currency:
+	case c.IsOnlyFinding && !isNear:
+	case c.IsRefund:
+		isCovered := p.Amount-p.Refunded() >= c.Amount
+		return rank(p.hasRefund(c), p.IsPaid(), isCovered, p.Authorization() == outcome.Approved, hasAmount)
+	case isNear || hasAmount || c.Amount == 0:
+		return rank(p.IsCounted(), isNear, p.sharesOutcome(c), hasAmount, p.Authorization() == outcome.Approved)
+	}
+	return 0
+}
+
+func (p *Payment[S]) isFirstIn(c *Check[S]) bool { return c.Phase == risk.PhaseIn && !p.hasIn }
+
+func (p *Payment[S]) sharesOutcome(c *Check[S]) bool { return slices.ContainsFunc(p.Outcomes, c.has) }
+
+func (p *Payment[S]) hasRefund(c *Check[S]) bool {
+	return slices.ContainsFunc(p.Refunds, func(r *Check[S]) bool { return r.Amount == c.Amount && r.isWithinDayOf(c) })
+}
+
+// authorizationBefore returns the last authorization result that was known when c arrived. One that is
+// stored with c itself was reported later, whatever its time says.
+func (p *Payment[S]) authorizationBefore(c *Check[S]) Outcome {
+	for _, o := range slices.Backward(p.Outcomes) {
+		if o.isAuthorization() && o.AtMs <= c.AtMs && !c.has(o) {
+			return o
+		}
+	}
+	return Outcome{}
+}
+
+// endedBefore reports whether the payment was approved before c, which makes c a new payment.
+func (p *Payment[S]) endedBefore(c *Check[S]) bool {
+	approval := p.authorizationBefore(c)
+	if approval.Result != outcome.Approved || c.IsPast {
+		return false
+	}
+	// A time that was truncated to the day or to the second does not prove that the approval came first.
+	isBeforeItsCheck := approval.AtMs < p.First().eventMs()-minuteMillis
+	mayFollowIn := p.isFirstIn(c) && c.AtMs < approval.latestMs()
+	return !isBeforeItsCheck && !mayFollowIn
+}
+
+func (p *Payment[S]) add(c *Check[S]) {
+	if isReview := c.IsPast && p.isLive; c.IsPayment() && !isReview {
+		p.Checks = append(p.Checks, c)
+		p.applyAdvice(c)
+	} else {
+		p.Others = append(p.Others, c)
+	}
+	p.Parties = p.Parties.union(c.Parties)
+	known := p.Outcomes
+	for _, o := range c.Outcomes {
+		if !slices.Contains(known, o) {
+			p.Outcomes = append(p.Outcomes, o)
+		}
+	}
+	slices.SortStableFunc(p.Outcomes, byTime)
+}
+
+// applyAdvice updates the last advice and the amounts.
+func (p *Payment[S]) applyAdvice(c *Check[S]) {
+	earlier := p.authorizationBefore(c)
+	if c.IsPast && earlier.Result != outcome.None {
+		return
+	}
+	if earlier.Result == outcome.Declined && (p.last.has(earlier) || earlier.AtMs > p.last.AtMs) {
+		p.isReleased = true
+	}
+	p.last = c
+	p.isLive = !c.IsPast
+	switch {
+	case c.Amount == p.CountedAmount:
+		p.isReleased = c.IsRefused()
+	case c.IsRefused(): // the payer may try again with an amount that fits
+		return
+	case c.Amount > p.CountedAmount || p.isReleased:
+		p.CountedAmount, p.isReleased = c.Amount, false
+	}
+	if c.Amount != p.First().Amount {
+		p.secondAmount = c.Amount
+	}
+	if !c.IsRefused() && c.Amount != 0 {
+		p.Amount = c.Amount
+	}
+	p.hasIn = p.hasIn || c.Phase == risk.PhaseIn
+}
+
+// dropCopiedAuthorizations corrects the records of nodes up to v0.5.0, which stored the result of a
+// customer's next attempt with the finished attempts too.
+func (o *order[S]) dropCopiedAuthorizations() {
+	for i, p := range o.recent {
+		own := slices.IndexFunc(p.Last().Outcomes, Outcome.isAuthorization)
+		if own < 0 {
+			continue
+		}
+		finishedMs := p.Last().Outcomes[own].AtMs
+		for _, next := range o.recent[i+1:] {
+			if next.First().AtMs < finishedMs || next.Parties.PayeesDiffer(p.Parties) {
+				continue
+			}
+			p.Outcomes = slices.DeleteFunc(p.Outcomes, func(stored Outcome) bool {
+				return stored.AtMs > finishedMs && next.isResultOfCheck(stored)
+			})
+		}
+	}
+}
+
+// isResultOfCheck reports whether stored is a copy of the first authorization result of one of the checks.
+func (p *Payment[S]) isResultOfCheck(stored Outcome) bool {
+	return slices.ContainsFunc(p.Checks, func(c *Check[S]) bool {
+		i := slices.IndexFunc(c.Outcomes, Outcome.isAuthorization)
+		return i >= 0 && stored.AtMs >= c.AtMs && stored.IsCopyOf(c.Outcomes[i])
+	})
+}
