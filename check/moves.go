@@ -9,7 +9,6 @@ import (
 
 	"github.com/risknet/risknet/check/internal/counters"
 	"github.com/risknet/risknet/internal/i18n"
-	"github.com/risknet/risknet/internal/payment/counted"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/risk/payment"
 	"github.com/risknet/risknet/rules"
@@ -222,7 +221,7 @@ func (w *workspace) isPayment(p *risk.Payment) bool { return !w.isLookUp && w.is
 
 // isAboutPayment reports whether a query concerns a pending payment.
 func (w *workspace) isAboutPayment(p *risk.Payment) bool {
-	return counted.IsPayment(w.phase, p.Purpose, p.Amount != 0 || p.TransactionID != "")
+	return payment.IsCounted(w.phase, p.Purpose, p.Amount != 0 || p.TransactionID != "")
 }
 
 // mergeCounts merges one subject's counts and sums into those of its role or kind. Each is the maximum

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/internal/i18n"
-	"github.com/risknet/risknet/internal/payment/listingtext"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
 )
@@ -57,7 +56,7 @@ func defaultTextOf(item *risk.Item) *defaultText {
 		return text
 	}
 	text := &defaultText{key: key}
-	text.english, text.chinese = listingtext.Default(item)
+	text.english, text.chinese = risk.DefaultListingText(item)
 	cached.Store(text)
 	return text
 }

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/risknet/risknet/internal/listing/optional"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/problem/alarmkind"
 	"github.com/risknet/risknet/risk"
@@ -31,7 +30,7 @@ type Source interface {
 
 // readListings reads a token's listings. now is the time of the check, in Unix milliseconds.
 func readListings(s Source, version uint64, k Key, now int64) ([]risk.ListingDetail, ListingChecksum, error) {
-	if timed, ok := s.(optional.TruncatingSource); ok {
+	if timed, ok := s.(TruncatingSource); ok {
 		return timed.StandingAt(version, k.Kind, k.Token, now)
 	}
 	return s.Standing(version, k.Kind, k.Token)

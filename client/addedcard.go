@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/listing/optional"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/risk/token"
 )
@@ -68,7 +67,7 @@ func (run *importRun) addAccountCard(report *Report, parts []casePart) []casePar
 
 // stageAccountCard lets an own list keep the added card of an account whose row is rejected.
 func (run *importRun) stageAccountCard(s token.Subject, lookup risk.TokenLookup) {
-	staging, isStaging := run.Standing.(optional.StagingExporter)
+	staging, isStaging := run.Standing.(StagingExporter)
 	if !isStaging {
 		return
 	}

@@ -21,14 +21,14 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/client/listfile"
 	"github.com/risknet/risknet/client/tally"
 	"github.com/risknet/risknet/internal/i18n"
-	"github.com/risknet/risknet/internal/payment/cell"
-	"github.com/risknet/risknet/internal/payment/counted"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/loop"
 	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/payment"
 )
 
 // Checker runs a check for every record in a file. It sends the checks in batches over one stream,
@@ -257,7 +257,7 @@ func (run *checkRun) makeQuestion(row *Row) (Question, error) {
 func columnsSharingField(columns []Column) (pairs [][2]int) {
 	for i, c := range columns {
 		first := slices.IndexFunc(columns, func(other Column) bool { return other.Field == c.Field })
-		if _, isSubject := subjectFields[c.Field]; first < i && !isSubject && !cell.IsTypeField(c.Field) {
+		if _, isSubject := subjectFields[c.Field]; first < i && !isSubject && !listfile.IsTypeField(c.Field) {
 			pairs = append(pairs, [2]int{first, i})
 		}
 	}
@@ -583,7 +583,7 @@ func (run *checkRun) countTooOldRows(b *batch) {
 func countsAsPayment(request *apiv1.CheckRequest) bool {
 	p := request.Payment
 	hasAmountOrID := p.GetAmount() != 0 || p.GetAmountDecimal() != "" || p.GetTransactionId() != ""
-	return !request.LookUp && (p.GetRefund() || counted.IsPaymentByName(p.GetPhase(), p.GetPurpose(), hasAmountOrID))
+	return !request.LookUp && (p.GetRefund() || payment.IsCountedByName(p.GetPhase(), p.GetPurpose(), hasAmountOrID))
 }
 
 func (run *checkRun) warnAboutTooOldRows() {

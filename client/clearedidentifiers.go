@@ -7,7 +7,6 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/risknet/risknet/api/listing"
-	"github.com/risknet/risknet/internal/listing/effects"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -84,7 +83,7 @@ func (run *importRun) matchAllTypes(index *earlierListings, parts []casePart, to
 // wasCleared reports whether m stands for a clearing of its identifier. A listing that has merely ended after a
 // complaint does, unless the identifier is listed again, or the complaint has cleared another one.
 func (m *earlierMatch) wasCleared(matches []earlierMatch) bool {
-	return m.isFalse || m.decision == decided.Cleared && !slices.ContainsFunc(matches, func(other earlierMatch) bool {
+	return m.isFalse || m.decision == listing.Cleared && !slices.ContainsFunc(matches, func(other earlierMatch) bool {
 		return other.isCurrent && other.part == m.part || other.isFalse && other.complaint == m.complaint
 	})
 }
@@ -149,7 +148,7 @@ func (run *importRun) withoutCleared(row Row, parts []casePart, tokens [][]risk.
 	}
 	for i, part := range parts {
 		if clearings.hasPart(i) && !part.item.IsAddedCard {
-			run.Effects.Cleared = append(run.Effects.Cleared, effects.Cell{Line: row.Line, Kind: part.item.Kind})
+			run.Effects.Cleared = append(run.Effects.Cleared, CellPosition{Line: row.Line, Kind: part.item.Kind})
 			for n := 0; n < len(tokens[i]) && run.subjects != nil; n++ { // or the row would keep another listing from being lifted
 				run.subjects.listingRows[run.subjects.key(claimOf(part.item.Kind, &part.item), tokens[i][n].Token)]--
 			}

@@ -7,7 +7,6 @@ import (
 
 	"github.com/risknet/risknet/api/listing"
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/listing/rulingstate"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -21,7 +20,7 @@ type earlierListing struct {
 	expiry     int64
 	sourceDate int64
 	reportedAt int64
-	decision   decided.Decision
+	decision   listing.Decision
 	ruling     string // see package rulingstate
 	complaint  string // the ID of the newest one
 	content    uint64 // see hashContent; only of a listing that may move
@@ -55,7 +54,7 @@ func (run *importRun) indexListing(index *earlierListings, l *apiv1.Listing) err
 	e := earlierListing{
 		id: id, report: id, size: uint8(max(1, len(l.Identifiers))),
 		origin: stored.origin, source: stored.origin, expiry: l.ExpiresAtMs, sourceDate: l.SourceDateMs,
-		decision: decided.Of(l, now), isCurrent: !decided.HasEnded(l, now),
+		decision: listing.DecisionOf(l, now), isCurrent: !listing.HasEnded(l, now),
 		reportedAt: l.ReportedAtMs, complaint: l.Complaint, isFalse: l.State == risk.LiftedError.String(),
 	}
 	if current, isFormer := run.sources[e.origin]; isFormer {
@@ -73,7 +72,7 @@ func (run *importRun) indexListing(index *earlierListings, l *apiv1.Listing) err
 		e.content = hashContent(item.Level, body)
 	}
 	copy(e.plainToken[:], l.PlainToken)
-	if l.Ruling != rulingstate.None {
+	if l.Ruling != risk.NoRuling {
 		e.ruling = l.Ruling
 		index.addRuling(stored, e)
 	}
@@ -83,7 +82,7 @@ func (run *importRun) indexListing(index *earlierListings, l *apiv1.Listing) err
 		index.types = append(index.types, listed)
 	}
 	mayBeReplaced := e.isCurrent && (isOld || run.HasDefaultExpiry && e.expiry > run.Template.Item.Expiry)
-	index.mayRestrictMoves = index.mayRestrictMoves || mayBeReplaced || e.decision != decided.None || e.ruling != "" || stored.kind == risk.KindCompany
+	index.mayRestrictMoves = index.mayRestrictMoves || mayBeReplaced || e.decision != listing.None || e.ruling != "" || stored.kind == risk.KindCompany
 	return nil
 }
 
@@ -268,7 +267,7 @@ func (c *Client) linkSources(ctx context.Context, now time.Time) (map[risk.Listi
 	}
 	sources := map[risk.ListingID]bool{}
 	err = c.ExportByReporter(ctx, hub, true, func(l *apiv1.Listing) error {
-		if source, ok := decided.LinkSource(l, now); ok {
+		if source, ok := listing.LinkSource(l, now); ok {
 			sources[source] = true
 		}
 		return nil

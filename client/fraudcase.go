@@ -150,11 +150,11 @@ func (c *fraudCase) isWithdrawn(paidAtMs int64) bool {
 }
 
 func (j *fraudJudge) hasEnded(l *apiv1.Listing) bool {
-	return decided.HasEnded(l, time.UnixMilli(j.now))
+	return listing.HasEnded(l, time.UnixMilli(j.now))
 }
 
 func (j *fraudJudge) hasDecision(l *apiv1.Listing) bool {
-	return decided.Of(l, time.UnixMilli(j.now)) != decided.None
+	return listing.DecisionOf(l, time.UnixMilli(j.now)) != listing.None
 }
 
 func (j *fraudJudge) isUnderNewestKey(l *apiv1.Listing) bool {

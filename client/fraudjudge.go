@@ -10,7 +10,6 @@ import (
 	"github.com/risknet/risknet/api/payers"
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/i18n"
-	"github.com/risknet/risknet/internal/listing/rulingstate"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/risk"
@@ -185,7 +184,7 @@ func (j *fraudJudge) reportByEvidence(c *fraudCase) {
 		j.report(c, v)
 	case hasWithdrawnEvidence && j.hasAllFrauds(c):
 		j.correctDates(c, v)
-	case !j.isUnderNewestKey(c.current) && c.current.Ruling == rulingstate.Binding:
+	case !j.isUnderNewestKey(c.current) && c.current.Ruling == risk.RulingBinding:
 		c.leaveOut(staysUnderOldKey(c.current))
 	case !j.isUnderNewestKey(c.current) && j.isAutomaticReport(c.current):
 		j.moveToNewestKey(c)
@@ -240,15 +239,15 @@ func (c *fraudCase) leaveOutBelowThresholds(v verdict) {
 // mayReviseUnderOldKey reports whether the run may send a record for a listing under an older token key.
 // A cap is no obstacle: the importer keeps the old token, and the network compares the evidence.
 func (j *fraudJudge) mayReviseUnderOldKey(l *apiv1.Listing) bool {
-	decision := decided.Of(l, time.UnixMilli(j.now))
-	return decision == decided.None || decision == decided.Capped
+	decision := listing.DecisionOf(l, time.UnixMilli(j.now))
+	return decision == listing.None || decision == listing.Capped
 }
 
 // hasWithdrawnEvidence reports whether the current listing supersedes a ruling, but its last fraud was withdrawn
 // and only earlier frauds remain.
 func (j *fraudJudge) hasWithdrawnEvidence(c *fraudCase) bool {
 	l := c.current
-	if l.Ruling != rulingstate.Superseded || !j.isAutomaticReport(l) || j.hasUserDates() {
+	if l.Ruling != risk.RulingSuperseded || !j.isAutomaticReport(l) || j.hasUserDates() {
 		return false
 	}
 	return c.isWithdrawn(l.OccurredToMs) && len(c.fraudTimes) > 0 && slices.Max(c.fraudTimes) < l.OccurredToMs

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/listing/rulingstate"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/risk/blame"
 )
@@ -52,7 +51,7 @@ func (j *fraudJudge) recordOf(c *fraudCase, reason blame.Reason, report blame.Re
 // recordOfListing returns a record that repeats an automatic report.
 func (j *fraudJudge) recordOfListing(l *apiv1.Listing) fraudRecord {
 	record := fraudRecord{Report: reportOfListing(l), advice: l.Advice, from: l.OccurredFromMs, to: l.OccurredToMs, found: l.FoundMs}
-	if l.Ruling == rulingstate.Repeated {
+	if l.Ruling == risk.RulingRepeated {
 		// The API shows the capped advice. If we reported that as our own, it would outlast the ruling.
 		advice := j.usualAdvice()
 		if record.Tier == blame.SomeVictims.Tier() {

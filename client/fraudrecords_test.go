@@ -4,7 +4,6 @@ import (
 	"testing"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/listing/rulingstate"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -12,8 +11,8 @@ func TestMovedReportDoesNotAdoptTheCapAsItsAdvice(t *testing.T) {
 	var j fraudJudge
 	j.template.Body.Action = risk.Deny
 	for want, l := range map[string]*apiv1.Listing{
-		"deny":    {Advice: "observe", Tier: 2, Ruling: rulingstate.Repeated},
-		"step_up": {Advice: "observe", Tier: 1, Ruling: rulingstate.Repeated},
+		"deny":    {Advice: "observe", Tier: 2, Ruling: risk.RulingRepeated},
+		"step_up": {Advice: "observe", Tier: 1, Ruling: risk.RulingRepeated},
 		"observe": {Advice: "observe", Tier: 2},
 	} {
 		if got := j.recordOfListing(l).advice; got != want {

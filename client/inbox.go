@@ -9,7 +9,6 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/i18n"
-	"github.com/risknet/risknet/internal/listing/onboarding"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/risk/mask"
@@ -178,7 +177,7 @@ func (c *Client) watch(
 	ctx context.Context, kind risk.Kind, count int, tokenAt func(i int) *apiv1.AskedToken,
 ) (watched uint64, err error) {
 	isRelated := func(t *apiv1.AskedToken) bool {
-		return t.GetKind() != "" && t.Kind == onboarding.RelatedKind(kind).String()
+		return t.GetKind() != "" && t.Kind == risk.RelatedKind(kind).String()
 	}
 	var total uint64
 	for i := range count {

@@ -18,7 +18,6 @@ import (
 	"google.golang.org/grpc"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/format/walletname"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
@@ -172,7 +171,7 @@ func (u UnlistedCode) suggest(codes *token.Codes) i18n.Text {
 
 // knownOperator returns the wallet operator of which the code is another spelling, or "".
 func (u UnlistedCode) knownOperator() string {
-	if known := walletname.Operator(u.Code); u.Kind == risk.KindWallet && known != u.Code {
+	if known := token.WalletOperatorOf(u.Code); u.Kind == risk.KindWallet && known != u.Code {
 		return known
 	}
 	return ""

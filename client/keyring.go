@@ -309,7 +309,7 @@ func (c *Client) EpochUses(ctx context.Context) ([]*EpochUse, error) {
 	err = c.Export(ctx, true, func(l *apiv1.Listing) error { // suspended listings come only with the ended ones
 		if InForce(l, now) {
 			use(l.Epoch).InForce[l.Reporter]++
-		} else if decided.Of(l, now) == decided.Suspended && slices.Contains(network.Epochs, l.Epoch) {
+		} else if listing.DecisionOf(l, now) == listing.Suspended && slices.Contains(network.Epochs, l.Epoch) {
 			use(l.Epoch).Suspended++
 		}
 		return nil

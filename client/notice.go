@@ -7,11 +7,11 @@ import (
 	"strings"
 	"time"
 
+	"github.com/risknet/risknet/api/listing"
 	"github.com/risknet/risknet/api/stored"
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/internal/ui/appealtext"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/risk/duty"
 )
@@ -271,7 +271,7 @@ func (w noticeWriter) describeObjection(reasons []apiv1.AnswerReason) (lines []s
 		if r.Exit == nil { // Exit holds the instructions for an appeal
 			continue
 		}
-		exit := appealtext.English(*r.Exit)
+		exit := listing.AppealInEnglish(*r.Exit)
 		if w.chinese {
 			exit = ExitInChinese(*r.Exit)
 		}

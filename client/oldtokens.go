@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/risknet/risknet/api/listing"
-	"github.com/risknet/risknet/internal/listing/rulingstate"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -111,10 +110,10 @@ func (index *earlierListings) findOldRuling(tokens []risk.TokenLookup) []earlier
 // for a citation, it returns that report, which must stay.
 func citeRulings(subject *casePart, replaced []earlierReport) (staying []earlierMatch) {
 	for _, r := range replaced {
-		if r[0].ruling == rulingstate.None {
+		if r[0].ruling == risk.NoRuling {
 			continue
 		}
-		citation := risk.Evidence{Type: rulingstate.EvidenceType}
+		citation := risk.Evidence{Type: risk.RulingEvidenceType}
 		copy(citation.Hash[:], r[0].id.AppendTo(nil))
 		if subject.editBody(func(content *risk.ListingBody) { content.Evidence = append(content.Evidence, citation) }) != nil {
 			return r
@@ -149,7 +148,7 @@ func reportsToUpdate(reports []earlierReport, size int) []earlierReport {
 // as one, because it ends with its source.
 func (run *importRun) mustStay(r earlierReport) (bool, error) {
 	for _, m := range r {
-		if m.decision == decided.Suspended || m.decision == decided.Disputed || m.ruling == rulingstate.Binding {
+		if m.decision == listing.Suspended || m.decision == listing.Disputed || m.ruling == risk.RulingBinding {
 			return true, nil
 		}
 	}
@@ -162,7 +161,7 @@ func findClearing(matches []earlierMatch, reports []earlierReport, origin risk.O
 	var latest *earlierMatch
 	for i := range matches {
 		m := &matches[i]
-		if m.part == 0 && m.decision == decided.Cleared && m.hasSource(origin) && (latest == nil || m.isNewerThan(latest)) {
+		if m.part == 0 && m.decision == listing.Cleared && m.hasSource(origin) && (latest == nil || m.isNewerThan(latest)) {
 			latest = m
 		}
 	}
@@ -205,7 +204,7 @@ func (run *importRun) useOldTokens(parts []casePart, listings []earlierMatch) er
 			return err
 		}
 	}
-	if (first.isCurrent || first.ruling == rulingstate.Binding) && first.under.Epoch != ring.Newest() {
+	if (first.isCurrent || first.ruling == risk.RulingBinding) && first.under.Epoch != ring.Newest() {
 		run.count(&run.result.Unmoved)
 	}
 	return nil

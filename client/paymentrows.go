@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/risknet/risknet/client/listfile"
-	"github.com/risknet/risknet/internal/payment/cell"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/risk/token"
@@ -15,7 +14,7 @@ import (
 
 // typeFields are the columns that can mark a row of payments as a refund.
 var typeFields = []listfile.Field{
-	{Name: cell.TransactionType, Titles: "交易类型 type trade_type"}, {Name: cell.BusinessType, Titles: "业务类型"},
+	{Name: listfile.TransactionType, Titles: "交易类型 type trade_type"}, {Name: listfile.BusinessType, Titles: "业务类型"},
 }
 
 func withTypeFields(o RowOptions) RowOptions {
@@ -37,9 +36,9 @@ func isRefundRow(columns []Column, row *Row) bool {
 	for i, c := range columns {
 		switch text := row.Cells[i]; {
 		case text == "":
-		case cell.IsTypeField(c.Field) && cell.IsRefundType(text):
+		case listfile.IsTypeField(c.Field) && listfile.IsRefundType(text):
 			return true
-		case (c.Field == "result" || c.Field == cell.PaymentStatus) && refundResults.MatchString(risk.FoldWord(text)):
+		case (c.Field == "result" || c.Field == listfile.PaymentStatus) && refundResults.MatchString(risk.FoldWord(text)):
 			return true
 		}
 	}
@@ -65,10 +64,10 @@ func isPayerPlaceholder(field, text string) bool {
 	if subject.role != risk.RolePayer.String() || strings.HasPrefix(text, "#") {
 		return false
 	}
-	if mailbox, _, hasDomain := strings.Cut(text, "@"); hasDomain && cell.IsMasked(mailbox) {
+	if mailbox, _, hasDomain := strings.Cut(text, "@"); hasDomain && listfile.IsMasked(mailbox) {
 		return false
 	}
-	return cell.IsEmptyHash(text) || subject.kind != risk.KindDevice && cell.IsPlaceholderOfKind(subject.kind, text)
+	return listfile.IsEmptyHash(text) || subject.kind != risk.KindDevice && listfile.IsPlaceholderOfKind(subject.kind, text)
 }
 
 // setCells fills a question from a row. If all its identifiers are placeholders, one is kept, so that the
@@ -78,7 +77,7 @@ func (q *Question) setCells(columns []Column, row *Row) error {
 	placeholder := -1
 	for i, c := range columns {
 		switch text := row.Cells[i]; {
-		case text == "" || cell.IsTypeField(c.Field):
+		case text == "" || listfile.IsTypeField(c.Field):
 		case isPayerPlaceholder(c.Field, text):
 			placeholder = i
 		default:

@@ -169,7 +169,7 @@ func (run *importRun) liftMoved(ctx context.Context) error {
 			return err
 		}
 		_, isMoved := run.moves[key]
-		isMoved = (isMoved || run.isReplacedCase(l)) && decided.Of(l, run.Template.now) != decided.Disputed // any lift would concede
+		isMoved = (isMoved || run.isReplacedCase(l)) && listing.DecisionOf(l, run.Template.now) != listing.Disputed // any lift would concede
 		if l.CaseId != "" {
 			err = cases.add(l, key, isMoved)
 		} else if isMoved {
@@ -294,7 +294,7 @@ func (run *importRun) isReplacedByCopy(l *apiv1.Listing, c claim, key listingKey
 	if !run.isPublicList || !hasUnnamedOrigin(l) || l.Reference != "" || l.Note != "" || l.OccurredFromMs != 0 {
 		return false
 	}
-	if decided.Of(l, run.Template.now) == decided.Disputed { // a lift would concede
+	if listing.DecisionOf(l, run.Template.now) == listing.Disputed { // a lift would concede
 		return false
 	}
 	c.origin = run.Template.Item.Origin

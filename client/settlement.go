@@ -15,7 +15,6 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client/listfile"
 	"github.com/risknet/risknet/client/tally"
-	"github.com/risknet/risknet/internal/format/walletname"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
@@ -479,7 +478,7 @@ func reportedWallet(text string) (name string, isKnown bool) {
 	if isKnown && !strings.Contains(text, "(") {
 		return name, true
 	}
-	if operator := walletname.Operator(text); operator != "" {
+	if operator := token.WalletOperatorOf(text); operator != "" {
 		return operator, true
 	}
 	return name, isKnown

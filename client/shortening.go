@@ -222,7 +222,7 @@ func (run *importRun) findLongestListing(parts []casePart, d *risk.Difference) (
 func (run *importRun) exportLongListings() (*earlierListings, error) {
 	index := &earlierListings{byKey: map[listingKey][]earlierListing{}}
 	return index, run.exportOwn(run.ctx, run.Past, true, func(l *apiv1.Listing) error {
-		if decided.HasEnded(l, run.Template.now) || run.latestExpiry == nil && !run.hasRemovalDates && l.ExpiresAtMs <= run.Template.Item.Expiry {
+		if listing.HasEnded(l, run.Template.now) || run.latestExpiry == nil && !run.hasRemovalDates && l.ExpiresAtMs <= run.Template.Item.Expiry {
 			return nil
 		}
 		return run.indexListing(index, l)

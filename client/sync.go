@@ -10,7 +10,6 @@ import (
 
 	"github.com/risknet/risknet/api/listing"
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/listing/terminated"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
@@ -256,7 +255,7 @@ func (run *importRun) compare(ctx context.Context) (comparison, error) {
 			return nil
 		}
 		listed, known := run.subjects.find(c, key.token)
-		if known && !listed && run.node != nil && decided.FollowsRemoval(l, run.subjects.removedAt[run.subjects.key(c, key.token)], run.Template.now) {
+		if known && !listed && run.node != nil && listing.FollowsRemoval(l, run.subjects.removedAt[run.subjects.key(c, key.token)], run.Template.now) {
 			known = false // the removal is about an earlier listing, so the file lacks this one
 			if !run.Sync {
 				found.later = append(found.later, l.Id)
@@ -269,7 +268,7 @@ func (run *importRun) compare(ctx context.Context) (comparison, error) {
 			found.refusal, found.hasFutureRefusal = refused.message(), found.hasFutureRefusal || isFuture
 		}
 		// Each termination has its own file. Without its merchant, the rest of the case is kept too; see addEnded.
-		if !known && run.Sync && c.kind == risk.KindMerchant && terminated.IsListing(l) {
+		if !known && run.Sync && c.kind == risk.KindMerchant && listing.IsTermination(l) {
 			found.terminations = append(found.terminations, l.Id)
 			return nil
 		}

@@ -1,7 +1,6 @@
 package client
 
 import (
-	"github.com/risknet/risknet/internal/listing/optional"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
@@ -21,7 +20,7 @@ type heldRecords struct {
 
 // stageFormerTokens lets a staging destination recognize its earlier entries of a record's subjects.
 func (run *importRun) stageFormerTokens(parts []casePart) {
-	staging, isStaging := run.Standing.(optional.StagingExporter)
+	staging, isStaging := run.Standing.(StagingExporter)
 	if !isStaging {
 		return
 	}
@@ -39,7 +38,7 @@ func (run *importRun) mustHoldRecords() bool {
 	if !run.Sync || run.Standing == nil || run.To == nil || run.hasPassedSizeGuard {
 		return false
 	}
-	_, isStaging := run.Standing.(optional.StagingExporter)
+	_, isStaging := run.Standing.(StagingExporter)
 	isForced := run.Anyway && run.Template.Item.Origin.Kind != risk.OriginOwn // see findShrinkage
 	return !isStaging && !isForced
 }
@@ -128,4 +127,14 @@ func (h *heldRecords) discard() {
 		h.overflow.records.close()
 	}
 	*h = heldRecords{}
+}
+
+// StagingExporter is a destination that stages the reports, and discards them if the sync is held back. It
+// can export its entries only after it has seen the reports.
+type StagingExporter interface {
+	StagesReports()
+	// ReplaceToken says that a reported subject had another token under the same key, as before a merger.
+	ReplaceToken(former, current risk.Token)
+	// RecordAccountCard says that an account in the file has the number of this card.
+	RecordAccountCard(account, card risk.Token)
 }

@@ -6,7 +6,6 @@ import (
 	"sync"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/listing/onboarding"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/risk/token"
 )
@@ -75,7 +74,7 @@ func (r *watchReader) read(rows *RowReader, exact bool, reject func(line int, er
 
 // relatedTokens returns the tokens of the related kind that a check of s looks up.
 func (k *Keyring) relatedTokens(s token.Subject) []risk.TokenLookup {
-	kind := onboarding.RelatedKind(s.Kind)
+	kind := risk.RelatedKind(s.Kind)
 	if kind == 0 {
 		return nil
 	}
@@ -86,7 +85,7 @@ func (k *Keyring) relatedTokens(s token.Subject) []risk.TokenLookup {
 // watchedToken sets the kind only for a related token in a watch list of kind.
 func watchedToken(kind risk.Kind, lookup risk.TokenLookup) *apiv1.AskedToken {
 	asked := askedToken(lookup)
-	if lookup.Kind != 0 && lookup.Kind == onboarding.RelatedKind(kind) {
+	if lookup.Kind != 0 && lookup.Kind == risk.RelatedKind(kind) {
 		asked.Kind = lookup.Kind.String()
 	}
 	return asked

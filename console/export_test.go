@@ -13,8 +13,8 @@ import (
 	"github.com/risknet/risknet/console/internal/auditor"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/internal/i18n"
-	"github.com/risknet/risknet/internal/ui/alarmtext"
 	"github.com/risknet/risknet/jobs/audit"
+	"github.com/risknet/risknet/jobs/explain"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store/ledger"
 )
@@ -35,7 +35,7 @@ func UseAuditLedger(t *testing.T, ledger AuditLedger) {
 // ExplainedAlarms lists the alarms that have a Chinese explanation. Each alarm is represented by a
 // fragment of its English message.
 func ExplainedAlarms() (fragments []string) {
-	for _, kind := range alarmtext.Kinds {
+	for _, kind := range explain.AlarmKinds {
 		fragments = append(fragments, i18n.KeyOf(kind).English)
 	}
 	return fragments

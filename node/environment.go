@@ -10,7 +10,6 @@ import (
 
 	"github.com/risknet/risknet/consensus"
 	"github.com/risknet/risknet/internal/sys/system"
-	"github.com/risknet/risknet/node/internal/descriptors"
 )
 
 // Environment provides the clock, network and disk that a node uses. The zero value uses the real
@@ -43,7 +42,7 @@ func (e Environment) withDefaults() Environment {
 		e.Now = time.Now
 	}
 	if e.Listen == nil {
-		e.descriptors = descriptors.Count
+		e.descriptors = system.CountDescriptors
 		e.Listen = func(address string) (net.Listener, error) { return net.Listen("tcp", address) }
 	}
 	if e.Dial == nil {

@@ -2,8 +2,6 @@ package risk
 
 import (
 	"slices"
-
-	"github.com/risknet/risknet/internal/listing/rulingstate"
 )
 
 // A ruling is the hub's decision to cap a listing's advice, or to treat its subject as a victim. From
@@ -77,13 +75,13 @@ func (d *Dispute) copyRuling(from *Dispute) {
 func (s *ListingDetail) RulingState() string {
 	switch d := &s.Listing.Dispute; {
 	case !d.hasRuling():
-		return rulingstate.None
+		return NoRuling
 	case !d.isCapped():
-		return rulingstate.Superseded
+		return RulingSuperseded
 	case d.ruling.epoch > s.Body.Epoch:
-		return rulingstate.Repeated
+		return RulingRepeated
 	}
-	return rulingstate.Binding
+	return RulingBinding
 }
 
 // rulingOutcome is the part of an [Outcome] that says which ruling a listing received. It is zero if there
@@ -119,7 +117,7 @@ func readRulingOutcome(r *reader) rulingOutcome {
 	return o
 }
 
-func (s *stateMachine) keepsRulings() bool { return s.net.Protocol >= rulingstate.FirstProtocol }
+func (s *stateMachine) keepsRulings() bool { return s.net.Protocol >= FirstProtocolWithRulings }
 
 // makeRuling caps l as the hub has decided. item is the index of the decision in the command.
 func (s *stateMachine) makeRuling(l *Listing, a *ComplaintAnswer, item int) (out rulingOutcome, err error) {
@@ -293,7 +291,7 @@ func (s *stateMachine) loadRelatedListings(content *ListingBody, key *ListingKey
 		ids = ids[max(0, len(ids)-MaxListingsPerReporter):] // bounds the reads for one item
 	}
 	for _, e := range content.Evidence {
-		if e.Type == rulingstate.EvidenceType {
+		if e.Type == RulingEvidenceType {
 			ids = append(ids, ReadItemID(e.Hash[:ItemIDBytes]))
 		}
 	}

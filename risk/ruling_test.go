@@ -6,8 +6,6 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
-
-	"github.com/risknet/risknet/internal/listing/rulingstate"
 )
 
 // rulingTest is a network in which the acquirer reports one merchant again and again.
@@ -70,8 +68,8 @@ func (n *rulingTest) undo(changes func()) {
 }
 
 func (n *rulingTest) raiseFrom(protocol uint32) {
-	if protocol < rulingstate.FirstProtocol {
-		n.mustAccept(n.command(hub, 2, &RaiseProtocol{Version: rulingstate.FirstProtocol}), nil)
+	if protocol < FirstProtocolWithRulings {
+		n.mustAccept(n.command(hub, 2, &RaiseProtocol{Version: FirstProtocolWithRulings}), nil)
 	}
 }
 
@@ -239,7 +237,7 @@ func TestHubRepeatsARulingAfterARotation(t *testing.T) {
 				t.Errorf("%s: the reputation went from %+v to %+v", act, before, after)
 			}
 			got = append(got, state())
-			citation := Evidence{Type: rulingstate.EvidenceType}
+			citation := Evidence{Type: RulingEvidenceType}
 			copy(citation.Hash[:], n.id.AppendTo(nil))
 			n.report(func(r *report) { r.body.Token, r.body.Epoch, r.body.Evidence = Token{7}, 2, []Evidence{citation} })
 			got = append(got, state())

@@ -5,7 +5,6 @@ import (
 
 	"github.com/dgraph-io/badger/v4"
 
-	"github.com/risknet/risknet/internal/format/packcodec"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store/ledger"
 )
@@ -31,7 +30,7 @@ const (
 	// maxPackBytes is the maximum uncompressed size of a pack. Larger tiles stay unpacked: large
 	// commands have little in common, and a pack must fit in a transaction along with other
 	// changes.
-	maxPackBytes = packcodec.MaxBytes
+	maxPackBytes = maxUnpackedBytes
 
 	// maxPacksAtOnce is the maximum number of tiles that one transaction packs.
 	maxPacksAtOnce = 4
@@ -122,7 +121,7 @@ func (c *stateTxn) packTile(tile uint64, leaves [][]byte) (done bool, err error)
 	if err != nil {
 		return false, err
 	}
-	pack := packcodec.Compress(bundle)
+	pack := CompressPack(bundle)
 	db := c.meta.gen.db
 	writes := int64(1 + len(leaves) + deletedHashesPerTile)
 	if c.bytes+int64(len(pack))+writes*(9+entryOverhead) > db.MaxBatchSize()*9/10 || c.writes+writes > db.MaxBatchCount()*9/10 {
@@ -159,7 +158,7 @@ func unpack(txn *badger.Txn, tile uint64) (*unpackedTile, error) {
 		return nil, err
 	}
 	decoded := &unpackedTile{tile: tile}
-	bundle, err := packcodec.Decompress(pack)
+	bundle, err := decompressPack(pack)
 	if err == nil {
 		decoded.leaves, err = ledger.DecodeEntries(bundle, ledger.TileWidth)
 	}

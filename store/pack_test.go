@@ -8,7 +8,6 @@ import (
 
 	"github.com/dgraph-io/badger/v4"
 
-	"github.com/risknet/risknet/internal/format/packcodec"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store/ledger"
 )
@@ -169,7 +168,7 @@ func TestDamagedPackIsFound(t *testing.T) {
 	s := openStore(t, dir, Options{})
 	applySmallCommands(t, s, log, 1300)
 	mustClose(t, s)
-	for name, value := range map[string][]byte{"empty": {}, "not zstd": []byte("nothing"), "a bundle of empty leaves": packcodec.Compress(make([]byte, 2*ledger.TileWidth))} {
+	for name, value := range map[string][]byte{"empty": {}, "not zstd": []byte("nothing"), "a bundle of empty leaves": CompressPack(make([]byte, 2*ledger.TileWidth))} {
 		t.Run(name, func(t *testing.T) {
 			copied := t.TempDir()
 			if err := os.CopyFS(copied, os.DirFS(dir)); err != nil {

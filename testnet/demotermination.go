@@ -9,7 +9,6 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/i18n"
-	"github.com/risknet/risknet/internal/listing/onboarding"
 	"github.com/risknet/risknet/jobs/demostory"
 	"github.com/risknet/risknet/risk"
 )
@@ -44,7 +43,7 @@ func (d *Demo) terminateMerchant(ctx context.Context) error {
 
 // reportTermination imports the row that the console's form would write.
 func (d *Demo) reportTermination(ctx context.Context, shop demostory.Merchant) (client.ImportResult, error) {
-	termination := onboarding.Termination{Code: cheatingCode, Reference: "T-17", LastDay: d.now().AddDate(4, 0, 0).Format(time.DateOnly)}
+	termination := risk.Termination{Code: cheatingCode, Reference: "T-17", LastDay: d.now().AddDate(4, 0, 0).Format(time.DateOnly)}
 	termination.Identifiers = map[risk.Kind]string{
 		risk.KindMerchant: shop.Number(), risk.KindCompany: demostory.OwnerCompany,
 		risk.KindPerson: demostory.OwnerID, risk.KindAccount: demostory.OwnerAccount,

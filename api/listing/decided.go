@@ -1,9 +1,4 @@
-// Package decided recognizes the listings on which the hub or a complaint has acted.
-//
-// Such a decision is stored with the listing, and so applies to one token. A report of the same subject under
-// another token, after a key rotation or a merger, would escape it. Imports therefore leave these listings
-// where they are, and closing an epoch has to account for them.
-package decided
+package listing
 
 import (
 	"context"
@@ -11,7 +6,6 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/i18n"
-	"github.com/risknet/risknet/internal/listing/rulingstate"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -28,8 +22,8 @@ const (
 	Cleared            // ended, and a new report may need new evidence
 )
 
-// Of returns the decision about a listing.
-func Of(l *apiv1.Listing, now time.Time) Decision {
+// DecisionOf returns the decision about a listing.
+func DecisionOf(l *apiv1.Listing, now time.Time) Decision {
 	hadComplaint := l.Complaint != ""
 	switch {
 	case l.State == risk.LiftedError.String():
@@ -44,7 +38,7 @@ func Of(l *apiv1.Listing, now time.Time) Decision {
 		return Suspended
 	case l.VerifiesFromMs != 0:
 		return Disputed
-	case l.Ruling == rulingstate.Repeated || l.Ruling == rulingstate.Superseded:
+	case l.Ruling == risk.RulingRepeated || l.Ruling == risk.RulingSuperseded:
 		return None // the ruling moves with the listing
 	case hadComplaint && (l.Advice != risk.Deny.String() || l.Role == risk.CaseRoleVictim.String()):
 		return Capped
@@ -84,7 +78,7 @@ func ClearingWarnings(ctx context.Context, node exporter, epoch uint32, now time
 	count := 0
 	err := node.Export(ctx, true, func(l *apiv1.Listing) error {
 		mayBeInEpoch := l.Epoch == epoch || l.Epoch == 0 // the epoch is erased with the token
-		if mayBeInEpoch && l.Origin != risk.OriginLink.String() && Of(l, now) == Cleared {
+		if mayBeInEpoch && l.Origin != risk.OriginLink.String() && DecisionOf(l, now) == Cleared {
 			count++
 		}
 		return nil

@@ -6,7 +6,6 @@ import (
 
 	"github.com/risknet/risknet/api/stored"
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/payment/counted"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/risk/blame"
 	"github.com/risknet/risknet/risk/payment"
@@ -151,5 +150,5 @@ func makesPayer(p *payment.Payment[decisionID]) bool {
 // isCompletedPayment reports whether only its phase keeps a check from being a payment. Some institutions
 // check all their payments in phase post.
 func isCompletedPayment(c *payment.Check[decisionID]) bool {
-	return c.Phase == risk.PhasePost && counted.IsPayment(risk.PhasePre, c.Purpose, true)
+	return c.Phase == risk.PhasePost && payment.IsCounted(risk.PhasePre, c.Purpose, true)
 }

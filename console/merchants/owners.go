@@ -8,7 +8,6 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client/listfile"
-	"github.com/risknet/risknet/internal/listing/onboarding"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -16,7 +15,7 @@ import (
 // optional, so it reads the file a second time and skips whatever is unreadable.
 func (c *content) readOwners(ctx context.Context, tokens Tokens, file io.Reader, byLine map[int]*Merchant) {
 	options := listfile.RowOptions{Format: listfile.FormatCSV}
-	for _, kind := range append(slices.Clone(onboarding.OwnerKinds), risk.KindCard, risk.KindAgent) {
+	for _, kind := range append(slices.Clone(risk.OwnerKinds), risk.KindCard, risk.KindAgent) {
 		options.Fields = append(options.Fields, kind.String())
 	}
 	rows, err := listfile.NewRowReader(file, options)
@@ -50,7 +49,7 @@ func OwnerTokens(ctx context.Context, tokens Tokens, columns []listfile.Column, 
 		if kind == risk.KindAccount {
 			value = value[strings.LastIndexByte(value, '/')+1:] // a card number has no bank code
 		}
-		add(onboarding.RelatedKind(kind), value)
+		add(risk.RelatedKind(kind), value)
 	}
 	return all
 }

@@ -10,7 +10,6 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/i18n"
-	"github.com/risknet/risknet/internal/listing/rulingstate"
 	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/risk"
 )
@@ -42,12 +41,12 @@ func findRemainingListings(ctx context.Context, node Node, epoch uint32) (*remai
 	var links []*apiv1.Listing
 	companies := map[string]bool{} // current listings in the epoch that can have links
 	err := node.Export(ctx, true, func(l *apiv1.Listing) error {
-		if _, isLink := decided.LinkSource(l, now); isLink {
+		if _, isLink := listing.LinkSource(l, now); isLink {
 			links = append(links, l)
 			return nil
 		}
-		decision := decided.Of(l, now)
-		if l.Epoch != epoch || decision != decided.Suspended && !client.InForce(l, now) {
+		decision := listing.DecisionOf(l, now)
+		if l.Epoch != epoch || decision != listing.Suspended && !client.InForce(l, now) {
 			return nil
 		}
 		if l.Kind == risk.KindCompany.String() {
@@ -57,20 +56,20 @@ func findRemainingListings(ctx context.Context, node Node, epoch uint32) (*remai
 		return nil
 	})
 	for _, l := range links {
-		if source, _ := decided.LinkSource(l, now); l.Epoch == epoch || companies[source.String()] {
+		if source, _ := listing.LinkSource(l, now); l.Epoch == epoch || companies[source.String()] {
 			r.links.add(l)
 		}
 	}
 	return r, err
 }
 
-func (r *remainingListings) groupOf(l *apiv1.Listing, decision decided.Decision) *lostListings {
+func (r *remainingListings) groupOf(l *apiv1.Listing, decision listing.Decision) *lostListings {
 	switch {
-	case decision == decided.Suspended:
+	case decision == listing.Suspended:
 		return &r.suspended
-	case decision == decided.Disputed:
+	case decision == listing.Disputed:
 		return &r.disputed
-	case decision == decided.Capped && l.Ruling == rulingstate.Binding:
+	case decision == listing.Capped && l.Ruling == risk.RulingBinding:
 		return &r.capped
 	case client.IsConformance(l):
 		return &r.conformance

@@ -5,11 +5,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/risknet/risknet/api/listing"
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/i18n"
-	"github.com/risknet/risknet/internal/listing/onboarding"
-	"github.com/risknet/risknet/internal/listing/terminated"
 	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/risk"
 )
@@ -101,11 +100,11 @@ func Entry(e *apiv1.InboxEntry) (texts []Text) {
 	case e.Count > 1 && e.Partner == "" && (e.UndoFrom < e.UndoTo || strings.HasPrefix(e.What, "report_")):
 		texts = append(texts, i18n.Textf("%s", i18n.Count(int(e.Count), "listing")))
 	}
-	if terminated.IsEntry(e) {
+	if listing.IsAboutTermination(e) {
 		texts = append(texts, i18n.Textf("an acquirer has terminated a merchant with this identifier"))
 	}
-	if e.What == "subject_listed" && onboarding.IsOnly(e.Purposes...) {
-		texts = append(texts, onboarding.Note(e.Kind))
+	if e.What == "subject_listed" && risk.IsOnboardingOnly(e.Purposes...) {
+		texts = append(texts, risk.OnboardingNote(e.Kind))
 	}
 	if e.Settlement != "" {
 		texts = append(texts, explainSettlement(e))

@@ -30,7 +30,7 @@ func (e *Explainer) explainSettings(ctx context.Context, effect *Effect, params 
 		_, err := VerifyNoExceptionIsLost(ctx, e.node, nil)
 		effect.addHarm(err)
 		effect.addHarm(VerifyNoListingInEpoch(ctx, e.node, e.openings, uint32(p.Epoch))) // e.openings supplies the institutions' names
-		warnings, err := decided.ClearingWarnings(ctx, e.node, uint32(p.Epoch), wallclock.Now())
+		warnings, err := listing.ClearingWarnings(ctx, e.node, uint32(p.Epoch), wallclock.Now())
 		effect.Warnings = append(effect.Warnings, warnings...)
 		effect.addHarm(err)
 	case *risk.RaiseProtocol:

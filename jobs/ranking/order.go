@@ -7,10 +7,10 @@ import (
 	"slices"
 	"time"
 
+	"github.com/risknet/risknet/api/listing"
 	"github.com/risknet/risknet/api/stored"
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/internal/listing/terminated"
 )
 
 // countingTime limits the counting of payments, which takes one request per merchant.
@@ -78,7 +78,7 @@ func (t *Table) countPayments(ctx context.Context, node Node, rows []*Row) (int,
 func (t *Table) Complete(ctx context.Context, node Node, rows []*Row) (*Table, error) {
 	shown := *t
 	shown.Rows, shown.Unreachable = nil, slices.Clone(t.Unreachable)
-	isTermination := func(l *apiv1.Listing) bool { return terminated.IsOwnListing(l, node.Profile().Reporter) }
+	isTermination := func(l *apiv1.Listing) bool { return listing.IsOwnTermination(l, node.Profile().Reporter) }
 	for _, row := range rows {
 		listings, err := node.ListingsOf(ctx, row.Merchant.Kind, row.Merchant.Tokens)
 		if err != nil {

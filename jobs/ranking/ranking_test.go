@@ -12,8 +12,8 @@ import (
 	"github.com/risknet/risknet/api/activity"
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/internal/listing/onboarding"
 	"github.com/risknet/risknet/jobs/ranking"
+	"github.com/risknet/risknet/risk"
 )
 
 const day = 24 * time.Hour
@@ -254,7 +254,7 @@ func TestPaymentsAreCountedOnlyForRankedOrShownRows(t *testing.T) {
 }
 
 func TestOnlyOurCurrentTerminationsAreMarked(t *testing.T) {
-	ref := onboarding.TerminationOrigin.Ref.String()
+	ref := risk.TerminationOrigin.Ref.String()
 	for _, c := range []struct {
 		reporter, state, ref string
 		want                 bool

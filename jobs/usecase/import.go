@@ -10,7 +10,6 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/i18n"
-	"github.com/risknet/risknet/internal/listing/effects"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/risk/listname"
@@ -193,8 +192,8 @@ type ImportWatcher struct {
 // ImportResult is valid after an error too.
 type ImportResult struct {
 	client.ImportResult
-	// Changes is nil for an own list; see also [effects.Import].
-	Changes  *effects.Changes
+	// Changes is nil for an own list; see also [client.ImportEffects].
+	Changes  *client.Changes
 	Warnings Warnings
 	// HeldBack says why entries that are no longer in the file have not ended. If the size guard is the
 	// reason, nothing has changed. Otherwise the rest of the import is done.
@@ -245,7 +244,7 @@ func (p *ImportPlan) newImporter(watcher ImportWatcher) *client.Importer {
 		Template: p.Template, Sync: r.Sync, Anyway: r.Anyway, Exact: r.Exact, Strict: r.Strict, AskCodeTable: r.AskCodeTable,
 		Reject: watcher.Reject, Progress: watcher.Progress, Stage: watcher.Stage, HasRead: watcher.HasRead,
 		HasDefaultExpiry: !r.HasChosenExpiry && !r.NamesOwnPayees, // fraud reports compute their own lifetimes
-		CorrectsExpiry:   !r.NamesOwnPayees, Effects: &effects.Import{},
+		CorrectsExpiry:   !r.NamesOwnPayees, Effects: &client.ImportEffects{},
 	}
 	if r.Here != nil {
 		p.victims.includesStolenCards = r.Input.Open == nil

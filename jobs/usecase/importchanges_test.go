@@ -13,7 +13,6 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/internal/listing/effects"
 	"github.com/risknet/risknet/jobs/usecase"
 	"github.com/risknet/risknet/risk"
 )
@@ -68,7 +67,7 @@ func TestPreview(t *testing.T) {
 		l.loseAppeal(risk.KindMerchant, "0102/WRONG", risk.WrongFacts)
 		request := l.sync("all.csv", titles, row("SAME", 9, "a"), row("LATER", 20, "a"), row("NOTE", 9, "b"), row("EARLIER", 3, "a"),
 			row("NEW", 9, "a"), row("NEW", 9, "a"), row("WRONG", 9, "a"))
-		want := effects.Changes{New: 1, Unchanged: 2, Extended: 1, Changed: 1, EndingEarlier: 1, Rejected: 1, Lifted: 1}
+		want := client.Changes{New: 1, Unchanged: 2, Extended: 1, Changed: 1, EndingEarlier: 1, Rejected: 1, Lifted: 1}
 		request.DryRun = true
 		dry := l.apply(request)
 		l.wantChanges(dry, want)
@@ -83,12 +82,12 @@ func TestPreview(t *testing.T) {
 
 	run("shows a change in a subject's second row", func(_ *testing.T, l *lister) {
 		l.apply(l.file("second.csv", "merchant,tier", "0102/SECOND,2"))
-		l.wantChanges(l.applyAsPreviewed(l.file("second.csv", "merchant,tier", "0102/SECOND,2", "0102/SECOND,0")), effects.Changes{Unchanged: 1, Changed: 1})
+		l.wantChanges(l.applyAsPreviewed(l.file("second.csv", "merchant,tier", "0102/SECOND,2", "0102/SECOND,0")), client.Changes{Unchanged: 1, Changed: 1})
 	})
 
 	run("agrees with a sync that drops one of three identifiers", func(_ *testing.T, l *lister) {
 		l.apply(l.sync("three.csv", "merchant,device,phone", "0102/THREE,three,13800138009"))
-		l.wantChanges(l.applyAsPreviewed(l.sync("three.csv", "merchant,device,phone", "0102/THREE,three,")), effects.Changes{Changed: 1})
+		l.wantChanges(l.applyAsPreviewed(l.sync("three.csv", "merchant,device,phone", "0102/THREE,three,")), client.Changes{Changed: 1})
 		l.wantUnlisted(risk.KindPhone, "13800138009")
 	})
 
@@ -105,7 +104,7 @@ func TestPreview(t *testing.T) {
 			return request
 		}
 		l.apply(table("a", 20))
-		l.wantChanges(l.applyAsPreviewed(table("b", 10)), effects.Changes{EndingEarlier: count})
+		l.wantChanges(l.applyAsPreviewed(table("b", 10)), client.Changes{EndingEarlier: count})
 	})
 }
 
@@ -154,8 +153,8 @@ func TestAWonAppealStaysWon(t *testing.T) {
 			lines := []string{"merchant,phone,reference", merchant + "," + phone + ",K-1"}
 			l.apply(l.file("again.csv", lines...))
 			l.loseAppeal(risk.KindPhone, phone, risk.NotMe)
-			l.wantChanges(l.apply(l.file(source, "phone,merchant,reference", phone+",,K-2")), effects.Changes{New: 1})
-			l.wantChanges(l.applyAsPreviewed(l.file("again.csv", lines...)), effects.Changes{Unchanged: 1})
+			l.wantChanges(l.apply(l.file(source, "phone,merchant,reference", phone+",,K-2")), client.Changes{New: 1})
+			l.wantChanges(l.applyAsPreviewed(l.file("again.csv", lines...)), client.Changes{Unchanged: 1})
 			if listings := l.currentOf(risk.KindPhone, phone); len(listings) != 1 || listings[0].CaseId != "" {
 				t.Fatalf("the phone has returned to its case: %v", listings)
 			}
@@ -177,11 +176,11 @@ func TestAWonAppealStaysWon(t *testing.T) {
 		first := l.currentOf(risk.KindPhone, "13800138220")[0]
 		l.apply(l.sync("shared.csv", lines...))
 		l.concede(first, risk.NotMe)
-		l.wantChanges(l.applyAsPreviewed(l.sync("shared.csv", lines...)), effects.Changes{Unchanged: 2})
+		l.wantChanges(l.applyAsPreviewed(l.sync("shared.csv", lines...)), client.Changes{Unchanged: 2})
 		if listings := l.currentOf(risk.KindPhone, "13800138220"); len(listings) != 1 || listings[0].CaseId != l.current("0102/SECOND")[0].CaseId {
 			t.Fatalf("the phone's listings: %v", listings)
 		}
-		l.wantChanges(l.applyAsPreviewed(l.sync("shared.csv", lines[:2]...)), effects.Changes{Unchanged: 1, Lifted: 1})
+		l.wantChanges(l.applyAsPreviewed(l.sync("shared.csv", lines[:2]...)), client.Changes{Unchanged: 1, Lifted: 1})
 		l.wantUnlisted(risk.KindPhone, "13800138220")
 	})
 
@@ -189,7 +188,7 @@ func TestAWonAppealStaysWon(t *testing.T) {
 		l := newLister(t, n, "hub")
 		l.apply(l.file("corrected.csv", "merchant,phone", "0102/CORRECTED,13800138250", "0102/SIBLING,13800138251"))
 		l.loseAppeal(risk.KindPhone, "13800138250", risk.NotMe)
-		l.wantChanges(l.applyAsPreviewed(l.file("corrected.csv", "merchant,phone", "0102/CORRECTED,13800138251")), effects.Changes{Changed: 1})
+		l.wantChanges(l.applyAsPreviewed(l.file("corrected.csv", "merchant,phone", "0102/CORRECTED,13800138251")), client.Changes{Changed: 1})
 	})
 
 	t.Run("a new row does not list the phone", func(t *testing.T) {
@@ -197,7 +196,7 @@ func TestAWonAppealStaysWon(t *testing.T) {
 		lines := []string{"merchant,phone", "0102/OLDROW,13800138230", "0102/NEWROW,13800138230"}
 		l.apply(l.file("rows.csv", lines[:2]...))
 		l.loseAppeal(risk.KindPhone, "13800138230", risk.NotMe)
-		l.wantChanges(l.applyAsPreviewed(l.file("rows.csv", lines...)), effects.Changes{New: 1, Unchanged: 1})
+		l.wantChanges(l.applyAsPreviewed(l.file("rows.csv", lines...)), client.Changes{New: 1, Unchanged: 1})
 		l.wantUnlisted(risk.KindPhone, "13800138230")
 	})
 
@@ -210,7 +209,7 @@ func TestAWonAppealStaysWon(t *testing.T) {
 			l.loseAppeal(risk.KindPhone, phone, risk.NotMe)
 			for _, end := range []func(){func() { l.undo(result) }, func() { l.lift(merchant) }} {
 				end()
-				l.wantChanges(l.applyAsPreviewed(request()), effects.Changes{New: 1})
+				l.wantChanges(l.applyAsPreviewed(request()), client.Changes{New: 1})
 				l.wantUnlisted(risk.KindPhone, phone)
 			}
 		})
@@ -221,7 +220,7 @@ func TestAWonAppealStaysWon(t *testing.T) {
 		lines := []string{"merchant,phone", "0102/WHOLE,13800138201"}
 		l.apply(l.file("whole.csv", lines...))
 		l.loseAppeal(risk.KindPhone, "13800138201", risk.WrongFacts)
-		l.wantChanges(l.applyAsPreviewed(l.file("whole.csv", lines...)), effects.Changes{Rejected: 1})
+		l.wantChanges(l.applyAsPreviewed(l.file("whole.csv", lines...)), client.Changes{Rejected: 1})
 	})
 
 	t.Run("a long unchanged file needs no export", func(t *testing.T) {
@@ -235,7 +234,7 @@ func TestAWonAppealStaysWon(t *testing.T) {
 			l.loseAppeal(risk.KindPhone, phone, risk.NotMe)
 		}
 		node := &watchedNode{Client: l.c}
-		l.wantChanges(l.applyAt(node, l.file("night.csv", lines...)), effects.Changes{Unchanged: 2 * risk.MaxItems})
+		l.wantChanges(l.applyAt(node, l.file("night.csv", lines...)), client.Changes{Unchanged: 2 * risk.MaxItems})
 		if l.wantUnlisted(risk.KindPhone, "13900100700"); node.exports > 0 {
 			t.Errorf("the import has exported the listings %d times", node.exports)
 		}

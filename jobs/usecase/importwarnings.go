@@ -9,7 +9,6 @@ import (
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/i18n"
-	"github.com/risknet/risknet/internal/listing/effects"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
@@ -106,7 +105,7 @@ func (w *Warnings) addRowsLeftOut(rows *client.RowReader) {
 	}
 }
 
-func (p *ImportPlan) warnOfClearedCells(w *Warnings, cells []effects.Cell) {
+func (p *ImportPlan) warnOfClearedCells(w *Warnings, cells []client.CellPosition) {
 	for _, cell := range cells {
 		title := cell.Kind.String()
 		if i := slices.IndexFunc(p.Rows.Columns, func(c client.Column) bool { return c.Field == title }); i >= 0 {

@@ -53,7 +53,7 @@ func (b *interimBlock) repeatsClearedReport(ctx context.Context) (isRepeat bool)
 		if l.Reporter != b.node.Profile().Reporter || l.Code != uint32(b.item.Code) || l.List != b.item.List.String() {
 			continue
 		}
-		if !decided.HasEnded(l, wallclock.Now()) {
+		if !listing.HasEnded(l, wallclock.Now()) {
 			return false
 		}
 		hasNewReference := b.content.Reference != "" && b.content.Reference != l.Reference

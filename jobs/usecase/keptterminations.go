@@ -4,9 +4,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/risknet/risknet/api/listing"
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/i18n"
-	"github.com/risknet/risknet/internal/listing/terminated"
 )
 
 // WarnTerminationKept names terminations that a job left in force. A termination records a past event, so it stays
@@ -16,7 +16,7 @@ const WarnTerminationKept WarningKind = "termination kept"
 // splitTerminations returns the IDs of the terminations, and the other listings.
 func splitTerminations(listings []*apiv1.Listing) (terminations []string, others []*apiv1.Listing) {
 	for _, l := range listings {
-		if terminated.IsListing(l) {
+		if listing.IsTermination(l) {
 			terminations = append(terminations, l.Id)
 		} else {
 			others = append(others, l)

@@ -8,7 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/risknet/risknet/internal/listing/onboarding"
 	"github.com/risknet/risknet/jobs/usecase"
 	"github.com/risknet/risknet/risk"
 )
@@ -16,7 +15,7 @@ import (
 // termination returns the lines of a termination's file. The phone may be empty.
 func (l *lister) termination(merchant, phone string) (lines []string) {
 	identifiers := map[risk.Kind]string{risk.KindMerchant: merchant, risk.KindPhone: phone}
-	for _, row := range (onboarding.Termination{Identifiers: identifiers, Code: 12, LastDay: l.inDays(300)}).Table() {
+	for _, row := range (risk.Termination{Identifiers: identifiers, Code: 12, LastDay: l.inDays(300)}).Table() {
 		lines = append(lines, strings.Join(row, ","))
 	}
 	return lines

@@ -11,10 +11,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/risknet/risknet/api/listing"
+	apilisting "github.com/risknet/risknet/api/listing"
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/internal/listing/effects"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/jobs/usecase"
 	"github.com/risknet/risknet/risk"
@@ -77,7 +76,7 @@ func (l *lister) applyAsPreviewed(request usecase.Import) usecase.ImportResult {
 	return result
 }
 
-func (l *lister) wantChanges(result usecase.ImportResult, want effects.Changes) {
+func (l *lister) wantChanges(result usecase.ImportResult, want client.Changes) {
 	l.t.Helper()
 	if result.Changes == nil || *result.Changes != want {
 		l.t.Fatalf("got the changes %+v, want %+v", result.Changes, want)
@@ -154,7 +153,7 @@ func (l *lister) currentOf(kind risk.Kind, value string) []*apiv1.Listing {
 	l.t.Helper()
 	listings, err := l.c.Listings(l.t.Context(), kind, value, 0)
 	must(l.t, err)
-	return slices.DeleteFunc(listings, func(listing *apiv1.Listing) bool { return decided.HasEnded(listing, time.Now()) })
+	return slices.DeleteFunc(listings, func(listing *apiv1.Listing) bool { return apilisting.HasEnded(listing, time.Now()) })
 }
 
 // want verifies in how many days each of a merchant's current listings ends.
@@ -366,7 +365,7 @@ func TestShortening(t *testing.T) {
 		}
 		l.apply(l.sync("long.csv", table(300)...))
 		corrected := l.applyAsPreviewed(l.sync("long.csv", table(3)...))
-		l.wantChanges(corrected, effects.Changes{Unchanged: corrected.Read - 154, EndingEarlier: 154})
+		l.wantChanges(corrected, client.Changes{Unchanged: corrected.Read - 154, EndingEarlier: 154})
 		if corrected.Revised != 154 || corrected.Unchanged != corrected.Read-154 {
 			t.Errorf("the correction: %+v", corrected.ImportResult)
 		}
@@ -584,14 +583,14 @@ func TestARefusedRemovalLeavesItsListing(t *testing.T) {
 	past, soon := l.inDays(-1), l.inDays(3)
 	for _, notice := range []struct {
 		lines []string
-		want  effects.Changes
+		want  client.Changes
 	}{
-		{[]string{"商户号,审核结果,移出日期", "0102/GRANTED,通过," + past, "0102/REFUSED,不通过," + past}, effects.Changes{}},
-		{[]string{"商户号,审核结果,移出日期", "0102/GRANTED,通过," + soon, "0102/REFUSED,不通过," + soon}, effects.Changes{EndingEarlier: 1, Rejected: 1}},
-		{[]string{"商户号,手机号,结论,移出日期", "0102/REFUSED,13800138000,不成立," + soon, "0102/GRANTED,,成立," + soon}, effects.Changes{Unchanged: 1, Rejected: 1}},
-		{[]string{"商户号,结论,移出日期", "0102/REFUSED,不成立," + past, "0102/GRANTED,成立," + soon}, effects.Changes{Unchanged: 1}},
-		{[]string{"商户号,是否同意,移出日期", "0102/REFUSED,否," + soon}, effects.Changes{Rejected: 1}},
-		{[]string{`{"merchant":"0102/REFUSED","verdict":"rejected","delisted":"` + soon + `"}`}, effects.Changes{Rejected: 1}},
+		{[]string{"商户号,审核结果,移出日期", "0102/GRANTED,通过," + past, "0102/REFUSED,不通过," + past}, client.Changes{}},
+		{[]string{"商户号,审核结果,移出日期", "0102/GRANTED,通过," + soon, "0102/REFUSED,不通过," + soon}, client.Changes{EndingEarlier: 1, Rejected: 1}},
+		{[]string{"商户号,手机号,结论,移出日期", "0102/REFUSED,13800138000,不成立," + soon, "0102/GRANTED,,成立," + soon}, client.Changes{Unchanged: 1, Rejected: 1}},
+		{[]string{"商户号,结论,移出日期", "0102/REFUSED,不成立," + past, "0102/GRANTED,成立," + soon}, client.Changes{Unchanged: 1}},
+		{[]string{"商户号,是否同意,移出日期", "0102/REFUSED,否," + soon}, client.Changes{Rejected: 1}},
+		{[]string{`{"merchant":"0102/REFUSED","verdict":"rejected","delisted":"` + soon + `"}`}, client.Changes{Rejected: 1}},
 	} {
 		result := l.applyAsPreviewed(l.file("fraud.csv", notice.lines...))
 		if l.wantChanges(result, notice.want); problem.FieldOf(result.HeldBack) != "column" {
@@ -601,7 +600,7 @@ func TestARefusedRemovalLeavesItsListing(t *testing.T) {
 	}
 	l.want("0102/GRANTED", 3)
 	l.wantChanges(l.applyAsPreviewed(l.sync("fraud.csv", "商户号,手机号,是否解除,移出日期",
-		"0102/GRANTED,,是,"+past, "0102/REFUSED,13800138000,否,"+past, "0102/NEW,,否,")), effects.Changes{New: 1, Lifted: 1})
+		"0102/GRANTED,,是,"+past, "0102/REFUSED,13800138000,否,"+past, "0102/NEW,,否,")), client.Changes{New: 1, Lifted: 1})
 	l.want("0102/REFUSED", defaultDays)
 }
 
@@ -632,7 +631,7 @@ func TestADistantDateOfRemovalDoesNotApplyTheDefaultLifetime(t *testing.T) {
 	l := newLister(t, startNetwork(t, 1), "hub")
 	l.apply(l.file("fraud.csv", "merchant,note,expires", "0102/LATER,ring,"+l.inDays(300), "0102/SOONER,ring,"+l.inDays(300)))
 	result := l.applyAsPreviewed(l.file("fraud.csv", "merchant,delisted", "0102/LATER,"+l.inDays(340), "0102/SOONER,"+l.inDays(200)))
-	l.wantChanges(result, effects.Changes{Changed: 1, EndingEarlier: 1})
+	l.wantChanges(result, client.Changes{Changed: 1, EndingEarlier: 1})
 	l.want("0102/LATER", 300)
 	l.want("0102/SOONER", 200)
 }
@@ -708,18 +707,18 @@ func TestAListWithPlannedRemovalsIsNoNotice(t *testing.T) {
 	for i := range 150 { // more than are looked up one by one
 		lines = append(lines, fmt.Sprintf("0102/SHOP%d,不通过,%s,%s", i, []string{"冻结", "关停"}[i%2], l.inDays(20)))
 	}
-	apply := func(want effects.Changes) error {
+	apply := func(want client.Changes) error {
 		t.Helper()
 		result := l.applyAsPreviewed(l.sync("refused.csv", lines...))
 		l.wantChanges(result, want)
 		return result.HeldBack
 	}
-	must(t, apply(effects.Changes{New: 151}))
-	must(t, apply(effects.Changes{Unchanged: 151}))
+	must(t, apply(client.Changes{New: 151}))
+	must(t, apply(client.Changes{Unchanged: 151}))
 	lines[2], lines = "0102/APPEALED,,冻结,"+l.inDays(3), lines[:len(lines)-1]
-	must(t, apply(effects.Changes{Unchanged: 149, EndingEarlier: 1, Lifted: 1}))
+	must(t, apply(client.Changes{Unchanged: 149, EndingEarlier: 1, Lifted: 1}))
 	lines[len(lines)-1] = "0102/SHOP148,不通过,冻结," + l.inDays(3)
-	if err := apply(effects.Changes{Unchanged: 149, Rejected: 1}); problem.FieldOf(err) != "column" {
+	if err := apply(client.Changes{Unchanged: 149, Rejected: 1}); problem.FieldOf(err) != "column" {
 		t.Errorf("the refused removal has the error %v", err)
 	}
 	l.want("0102/SHOP148", 20)
@@ -732,7 +731,7 @@ func TestAnImportLiftsOnlyWhatItsNoticeClears(t *testing.T) {
 	l.apply(l.file("fraud.csv", "merchant,phone,occurred_to", "0102/GRANTED,,", "0102/REFUSED,,", "0102/LATER,13800138000,", "0102/FRAUD,,"+day(-1)))
 
 	result := l.applyAsPreviewed(l.file("fraud.csv", "商户号,审核结果,移出日期", "0102/GRANTED,通过,"+day(0), "0102/REFUSED,不通过,"+day(0), "0102/NEW,,"))
-	if l.wantChanges(result, effects.Changes{New: 1, Lifted: 1}); problem.FieldOf(result.HeldBack) != "column" {
+	if l.wantChanges(result, client.Changes{New: 1, Lifted: 1}); problem.FieldOf(result.HeldBack) != "column" {
 		t.Errorf("the mixed notice has the error %v", result.HeldBack)
 	}
 	l.want("0102/REFUSED", defaultDays)
@@ -745,7 +744,7 @@ func TestAnImportLiftsOnlyWhatItsNoticeClears(t *testing.T) {
 	for range 2 {
 		result = l.applyAsPreviewed(l.file("fraud.csv", export...))
 		must(t, result.HeldBack)
-		l.wantChanges(result, effects.Changes{Unchanged: 2})
+		l.wantChanges(result, client.Changes{Unchanged: 2})
 		for _, merchant := range []string{"0102/LATER", "0102/FRAUD"} {
 			id := l.current(merchant)[0].Id
 			if !slices.ContainsFunc(result.Warnings, func(w usecase.Warning) bool { return slices.Contains(strings.Fields(w.Text.String()), id) }) {
@@ -756,5 +755,5 @@ func TestAnImportLiftsOnlyWhatItsNoticeClears(t *testing.T) {
 	l.want("0102/GRANTED")
 
 	// For a sync, the file lacks those subjects.
-	l.wantChanges(l.applyAsPreviewed(l.sync("fraud.csv", export...)), effects.Changes{Unchanged: 2, Lifted: 2})
+	l.wantChanges(l.applyAsPreviewed(l.sync("fraud.csv", export...)), client.Changes{Unchanged: 2, Lifted: 2})
 }

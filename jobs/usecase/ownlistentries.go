@@ -11,7 +11,6 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/internal/listing/optional"
 	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/risk/listname"
@@ -75,7 +74,7 @@ func newOwnList(node *client.Client, source listname.Source, before []*apiv1.Own
 	}
 }
 
-var _ optional.StagingExporter = (*ownList)(nil)
+var _ client.StagingExporter = (*ownList)(nil)
 
 // StagesReports tells the importer to run the size guard after the reports, which Export depends on.
 func (l *ownList) StagesReports() {}

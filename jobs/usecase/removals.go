@@ -126,7 +126,7 @@ func (r Lift) selectRemoved(ctx context.Context, node listingFinder, plan *LiftP
 			continue
 		}
 		for _, l := range listings {
-			if removed.hasDate && decided.FollowsRemoval(l, removed.date, now) {
+			if removed.hasDate && listing.FollowsRemoval(l, removed.date, now) {
 				plan.skip(removed.line, value, problem.Errorf("your report, or its fraud, is later than the removal"), l)
 			} else if !isSelected[l.Id] {
 				isSelected[l.Id] = true

@@ -7,9 +7,6 @@ import (
 	"github.com/risknet/risknet/api/listing"
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/internal/listing/onboarding"
-	"github.com/risknet/risknet/internal/listing/rulingstate"
-	"github.com/risknet/risknet/internal/listing/terminated"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/risk"
@@ -27,13 +24,13 @@ type TerminationCorrection struct {
 	// Earlier has the merchant's listing in each earlier case.
 	Earlier []*apiv1.Listing
 
-	termination onboarding.Termination
+	termination risk.Termination
 	node        TerminationNode
 	isNamed     map[string]bool // by id, the listings of the termination's identifiers
 }
 
 // PlanTerminationCorrection returns an error if an earlier case must not be replaced.
-func PlanTerminationCorrection(ctx context.Context, node TerminationNode, t onboarding.Termination) (*TerminationCorrection, error) {
+func PlanTerminationCorrection(ctx context.Context, node TerminationNode, t risk.Termination) (*TerminationCorrection, error) {
 	c := &TerminationCorrection{termination: t, node: node}
 	var err error
 	if c.Earlier, err = c.readCases(ctx); err != nil {
@@ -55,7 +52,7 @@ func (c *TerminationCorrection) readCases(ctx context.Context) (cases []*apiv1.L
 		}
 		for _, l := range listings {
 			c.isNamed[l.Id] = true
-			if kind == risk.KindMerchant && terminated.IsListing(l) {
+			if kind == risk.KindMerchant && listing.IsTermination(l) {
 				cases = append(cases, l)
 			}
 		}
@@ -75,7 +72,7 @@ func refuseDecided(l *apiv1.Listing) error {
 		return problem.Errorf("merchant: a complaint about its termination (listing %s) is open, and replacing the case would concede it; respond to the complaint first", l.Id)
 	case l.State == risk.Suspended.String():
 		return problem.Errorf("merchant: the hub has suspended its termination (listing %s), and a new case would bypass that; wait for the hub's decision", l.Id)
-	case l.Ruling == rulingstate.Binding || l.Ruling == rulingstate.Repeated:
+	case l.Ruling == risk.RulingBinding || l.Ruling == risk.RulingRepeated:
 		return problem.Errorf("merchant: the hub has capped its termination (listing %s), and a new case would bypass the ruling; to remove a wrong identifier, lift its listing alone", l.Id)
 	}
 	return nil
@@ -91,7 +88,7 @@ func (c *TerminationCorrection) refuseLinked(ctx context.Context) error {
 		filter := &apiv1.FindListingsRequest{Kind: earlier.Kind, Code: &earlier.Code, Ended: true}
 		_, err := c.node.Find(ctx, filter, func(page *apiv1.FindListingsResponse) error {
 			for _, l := range page.Listings {
-				if source, isLink := decided.LinkSource(l, wallclock.Now()); isLink && source.String() == earlier.Identifiers[i].Listing {
+				if source, isLink := listing.LinkSource(l, wallclock.Now()); isLink && source.String() == earlier.Identifiers[i].Listing {
 					return problem.Errorf("merchant: the hub has linked another merchant to its termination (listing %s), and replacing the case would end the link; to remove a wrong identifier, lift its listing alone", earlier.Id)
 				}
 			}

@@ -8,7 +8,6 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/internal/listing/onboarding"
 	"github.com/risknet/risknet/jobs/usecase"
 	"github.com/risknet/risknet/risk"
 )
@@ -51,11 +50,11 @@ func TestTerminationIsNotReplacedAgainstAComplaintOrTheHub(t *testing.T) {
 	} {
 		node := &terminatedNode{termination: &apiv1.Listing{
 			Id: "7.0", Kind: "merchant", Reporter: "0a", State: "active", Purposes: "onboarding",
-			Origin: "own", OriginRef: onboarding.TerminationOrigin.Ref.String(),
+			Origin: "own", OriginRef: risk.TerminationOrigin.Ref.String(),
 			Identifiers: []*apiv1.CaseListing{{Listing: "7.0", Kind: "merchant"}, {Listing: "7.1", Kind: "company"}},
 		}}
 		c.change(node)
-		form := onboarding.Termination{Identifiers: map[risk.Kind]string{risk.KindMerchant: "0102/4711"}}
+		form := risk.Termination{Identifiers: map[risk.Kind]string{risk.KindMerchant: "0102/4711"}}
 		_, err := usecase.PlanTerminationCorrection(t.Context(), node, form)
 		if (err != nil) != (c.refusal != "") || err != nil && !strings.Contains(err.Error(), c.refusal) {
 			t.Errorf("%s: got %v, want a refusal with %q", name, err, c.refusal)

@@ -14,7 +14,7 @@ import (
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/sys/loop"
 	"github.com/risknet/risknet/internal/sys/wallclock"
-	"github.com/risknet/risknet/internal/ui/alarmtext"
+	"github.com/risknet/risknet/jobs/explain"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/risk/listname"
 )
@@ -38,7 +38,7 @@ func hasLeader(ctx context.Context, node *client.Client) bool {
 	}
 	rows, err := node.Status(ctx)
 	return err != nil || slices.ContainsFunc(rows, func(row *apiv1.StatusRow) bool {
-		return row.Role == "leader" && !slices.ContainsFunc(row.Alarms, alarmtext.IsClock)
+		return row.Role == "leader" && !slices.ContainsFunc(row.Alarms, explain.IsClockAlarm)
 	})
 }
 
@@ -115,7 +115,7 @@ func (u *urgentImport) readBlocks(ctx context.Context) []*apiv1.OwnList {
 func (u *urgentImport) readCleared(ctx context.Context, reporter risk.ID) error {
 	u.cleared = map[kindAndToken]bool{}
 	return u.node.ExportByReporter(ctx, reporter, true, func(l *apiv1.Listing) error {
-		isCleared, isCurrent := l.State == risk.LiftedError.String(), !decided.HasEnded(l, wallclock.Now())
+		isCleared, isCurrent := l.State == risk.LiftedError.String(), !listing.HasEnded(l, wallclock.Now())
 		for _, token := range [][]byte{l.Token, l.PlainToken} {
 			key := kindAndToken{l.Kind, string(token)}
 			if _, isSeen := u.cleared[key]; isCurrent || isCleared && !isSeen {

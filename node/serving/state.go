@@ -5,7 +5,6 @@ import (
 	"fmt"
 
 	"github.com/risknet/risknet/check"
-	"github.com/risknet/risknet/internal/listing/optional"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
 )
@@ -16,8 +15,8 @@ func Source(r *store.Reader) check.Source { return &source{r} }
 type source struct{ *store.Reader }
 
 var (
-	_ optional.HintSource       = (*source)(nil)
-	_ optional.TruncatingSource = (*source)(nil)
+	_ check.HintSource       = (*source)(nil)
+	_ check.TruncatingSource = (*source)(nil)
 )
 
 // Standing implements [check.Source]. It returns all of a token's listings, including ended ones,

@@ -10,7 +10,6 @@ import (
 	"math"
 	"slices"
 
-	"github.com/risknet/risknet/internal/payment/counted"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/risk/outcome"
 )
@@ -71,7 +70,7 @@ func Refuses(advice risk.Advice, isAboveLimit bool) bool {
 
 // IsPayment reports whether the check is about a pending payment.
 func (c *Check[S]) IsPayment() bool {
-	return !c.IsRefund && counted.IsPayment(c.Phase, c.Purpose, c.Amount != 0 || c.TransactionID != "")
+	return !c.IsRefund && IsCounted(c.Phase, c.Purpose, c.Amount != 0 || c.TransactionID != "")
 }
 
 // IsRefused reports whether the check was denied, or was above a limit.

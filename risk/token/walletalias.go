@@ -5,7 +5,6 @@ import (
 
 	"golang.org/x/text/unicode/norm"
 
-	"github.com/risknet/risknet/internal/format/walletname"
 	"github.com/risknet/risknet/internal/i18n"
 )
 
@@ -23,22 +22,22 @@ func (s *Subject) recordWalletAlias(raw string) {
 	if raw != s.Value && strings.ContainsAny(raw, "(（") { // the normal form may have lost a note, as in 微信(港币钱包)
 		name, _, _ = strings.Cut(norm.NFKC.String(raw), ":")
 		name = strings.Trim(name, "0123456789+-/ ")
-	} else if !walletname.IsAlias(name) {
+	} else if !isOperatorSpelling(name) {
 		return
 	}
-	if known := walletname.Operator(name); known != "" && known != operator {
+	if known := WalletOperatorOf(name); known != "" && known != operator {
 		s.walletAlias = name
 	}
 }
 
 // walletAtKnownOperator returns the normal form of a wallet with an alias under the operator's known name.
 func (s *Subject) walletAtKnownOperator() string {
-	operator := walletname.Operator(s.walletAlias)
+	operator := WalletOperatorOf(s.walletAlias)
 	_, number, _ := strings.Cut(s.Value, ":")
 	return operator + ":" + walletOperators[operator].nationalNumber(number)
 }
 
 // walletAliasNote names the spelling to use instead of an unknown code. The codes of other kinds are in upper case.
 func walletAliasNote(code string) (note i18n.Text, isAlias bool) {
-	return i18n.Textf("%q is another spelling of a wallet operator; use %s", code, walletname.Operator(code)), walletname.IsAlias(code)
+	return i18n.Textf("%q is another spelling of a wallet operator; use %s", code, WalletOperatorOf(code)), isOperatorSpelling(code)
 }

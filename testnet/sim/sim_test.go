@@ -13,15 +13,15 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/risknet/risknet/internal/format/packcodec"
 	"github.com/risknet/risknet/internal/testkit/quicktests"
 	"github.com/risknet/risknet/internal/testkit/tier"
+	"github.com/risknet/risknet/store"
 )
 
 func TestMain(m *testing.M) {
 	// The shared codec creates its channels on first use. If that happened in one scenario's
 	// synctest bubble, the runtime would abort the next scenario that packs ledger entries.
-	packcodec.Compress([]byte{0})
+	store.CompressPack([]byte{0})
 	os.Exit(quicktests.New(m).Run())
 }
 

@@ -6,14 +6,14 @@ import (
 	"strings"
 	"time"
 
+	"github.com/risknet/risknet/api/listing"
 	"github.com/risknet/risknet/api/partner"
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/console/internal/holds"
 	"github.com/risknet/risknet/console/internal/web"
-	"github.com/risknet/risknet/internal/listing/onboarding"
-	"github.com/risknet/risknet/internal/listing/terminated"
 	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/jobs/fields"
+	"github.com/risknet/risknet/risk"
 )
 
 // entryKind describes how the start page presents one kind of inbox entry, such as "hold_asked".
@@ -538,10 +538,10 @@ func describeEntry(l web.Locale, e *apiv1.InboxEntry) string {
 	if e.What == "payments_passed" || e.What == "payments_can_go_on" {
 		n = int(e.Payments)
 	}
-	if terminated.IsEntry(e) {
+	if listing.IsAboutTermination(e) {
 		return l.Translate("One of your customers matches a terminated merchant")
 	}
-	if e.What == "subject_listed" && onboarding.IsOnly(e.Purposes...) {
+	if e.What == "subject_listed" && risk.IsOnboardingOnly(e.Purposes...) {
 		return l.Translate("Customers listed for onboarding only: %d", n)
 	}
 	if e.Group != "" && n > 1 {

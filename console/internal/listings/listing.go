@@ -10,12 +10,12 @@ import (
 	"strings"
 	"time"
 
+	apilisting "github.com/risknet/risknet/api/listing"
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console/internal/payments"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/internal/sys/wallclock"
-	"github.com/risknet/risknet/internal/ui/appealtext"
 	"github.com/risknet/risknet/jobs/audit"
 	"github.com/risknet/risknet/jobs/usecase"
 	"github.com/risknet/risknet/risk"
@@ -108,7 +108,7 @@ func (h *Handlers) listingPage(pc *web.Page) error {
 	if appeal := apiv1.ExitOf(listing.Exit); appeal != nil { // Exit holds the appeal instructions
 		page.Appeals = []payments.AppealView{{
 			Listings: []string{listing.Id},
-			EN:       appealtext.English(*appeal),
+			EN:       apilisting.AppealInEnglish(*appeal),
 			ZH:       client.ExitInChinese(*appeal),
 		}}
 	}

@@ -12,7 +12,6 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/console/internal/web"
-	"github.com/risknet/risknet/internal/listing/onboarding"
 	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/jobs/ledgertext"
 	"github.com/risknet/risknet/risk"
@@ -79,8 +78,8 @@ func (h *Handlers) NewListingRow(pc *web.Page, listing *apiv1.Listing, reporterN
 		URL:        ListingURL(listing),
 		Case:       pc.JoinWords(listing.Reference, listingNote(pc.Locale, listing)),
 	}
-	if onboarding.IsOnly(listing.Purposes) {
-		row.PurposeNote = web.Capitalize(pc.Format(onboarding.Note(listing.Kind)))
+	if risk.IsOnboardingOnly(listing.Purposes) {
+		row.PurposeNote = web.Capitalize(pc.Format(risk.OnboardingNote(listing.Kind)))
 	}
 	if ListingHasEnded(listing) {
 		row.ExpiresMS = cmp.Or(listing.EndedAtMs, listing.ExpiresAtMs)

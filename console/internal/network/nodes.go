@@ -13,7 +13,7 @@ import (
 	"github.com/risknet/risknet/console/internal/memo"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/internal/sys/wallclock"
-	"github.com/risknet/risknet/internal/ui/alarmtext"
+	"github.com/risknet/risknet/jobs/explain"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -131,7 +131,7 @@ func NodeNotices(l web.Locale, n *NodeView) (notices []string) {
 				n.Institution, web.FormatTime(n.CertificateExpiresAtMs)))
 	}
 	for _, alarm := range n.Alarms {
-		if _, _, isRuleOff := alarmtext.RuleOff(alarm); !isRuleOff {
+		if _, _, isRuleOff := explain.RuleOffAlarm(alarm); !isRuleOff {
 			notices = append(notices, l.Translate("%s (%s): %s", n.Name, n.Institution, alarmText(l, alarm)))
 		}
 	}
@@ -168,14 +168,14 @@ func (h *Handlers) networkCSV(pc *web.Page) error {
 }
 
 // alarmText returns an alarm in the page's language.
-func alarmText(l web.Locale, alarm string) string { return alarmtext.Of(alarm).In(l.Chinese, nil) }
+func alarmText(l web.Locale, alarm string) string { return explain.Alarm(alarm).In(l.Chinese, nil) }
 
 // DescribeRulesOff returns one sentence for each rule that the nodes' alarms report as turned off.
 func DescribeRulesOff(l web.Locale, nodes []NodeView) (sentences []string) {
 	isDescribed := map[string]bool{}
 	for _, n := range nodes {
 		for _, alarm := range n.Alarms {
-			rule, until, isRuleOff := alarmtext.RuleOff(alarm)
+			rule, until, isRuleOff := explain.RuleOffAlarm(alarm)
 			if !isRuleOff || isDescribed[rule] {
 				continue
 			}

@@ -6,12 +6,12 @@ import (
 	"slices"
 	"time"
 
+	"github.com/risknet/risknet/api/listing"
 	"github.com/risknet/risknet/api/stored"
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/internal/i18n"
-	"github.com/risknet/risknet/internal/ui/appealtext"
 	"github.com/risknet/risknet/jobs/explain"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
@@ -170,7 +170,7 @@ func (a *AnswerView) addAppeal(r *apiv1.AnswerReason) {
 	if r.Exit == nil { // Exit holds the appeal instructions
 		return
 	}
-	english := appealtext.English(*r.Exit)
+	english := listing.AppealInEnglish(*r.Exit)
 	index := slices.IndexFunc(a.Appeals, func(e AppealView) bool { return e.EN == english })
 	if index < 0 {
 		index = len(a.Appeals)

@@ -12,7 +12,6 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console/internal/memo"
 	"github.com/risknet/risknet/console/internal/web"
-	"github.com/risknet/risknet/internal/listing/onboarding"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -209,7 +208,7 @@ func (h *Handlers) findOnboardingListings(pc *web.Page, form *CheckForm) (found 
 // leadWithOnboarding replaces the verdict, unless the answer advises something for another reason. In an
 // onboarding check, rules are no such reason, because they fire on these listings too.
 func (a *AnswerView) leadWithOnboarding(l web.Locale, form *CheckForm, listings []*apiv1.Listing) {
-	isOnboarding := slices.ContainsFunc(form.Payment, func(f web.Field) bool { return f.Name == "purpose" && onboarding.IsOnly(f.Value) })
+	isOnboarding := slices.ContainsFunc(form.Payment, func(f web.Field) bool { return f.Name == "purpose" && risk.IsOnboardingOnly(f.Value) })
 	hasOtherCause := slices.ContainsFunc(a.Reasons, func(r reasonView) bool {
 		isListing := func(listing *apiv1.Listing) bool { return listing.Id == r.Listing }
 		isIgnoredRule := isOnboarding && r.Rule != "" && r.Rule != risk.ReasonOverride

@@ -5,7 +5,6 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/console/internal/web"
-	"github.com/risknet/risknet/internal/payment/listingtext"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -19,7 +18,7 @@ func listingNote(l web.Locale, r *apiv1.AnswerReason) string {
 		preferred = r.Text
 	}
 	for _, text := range []string{preferred, r.Text} {
-		if text != "" && !listingtext.IsDefault(text, item) {
+		if text != "" && !risk.IsDefaultListingText(text, item) {
 			return text
 		}
 	}

@@ -8,7 +8,6 @@ import (
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/client/listfile"
-	"github.com/risknet/risknet/internal/payment/cell"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/jobs/scorecard"
 	"github.com/risknet/risknet/risk"
@@ -86,7 +85,7 @@ func (r *Reader) newPaymentTable(rows *listfile.RowReader) *paymentTable {
 		id: columns[fieldID], time: columns[fieldTime], amount: columns[fieldAmount], amountDecimal: columns[fieldAmountDecimal],
 		labels: newLabelReader(rows.Columns), reported: columns[fieldReported],
 		institution: columns[fieldInstitution], oldDecision: columns[fieldOldDecision], scenario: columns[fieldScenario],
-		refund: columns[fieldRefund], types: slices.Concat(columns[cell.TransactionType], columns[cell.BusinessType]),
+		refund: columns[fieldRefund], types: slices.Concat(columns[listfile.TransactionType], columns[listfile.BusinessType]),
 	}
 	for i, field := range DetailFields {
 		t.detailColumns[i] = columns[field]

@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"github.com/risknet/risknet/client/listfile"
-	"github.com/risknet/risknet/internal/payment/cell"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -22,7 +21,7 @@ const (
 func damageOf(text string) damage {
 	number := text[strings.LastIndexByte(text, '/')+1:] // without an acquirer's code
 	switch {
-	case cell.IsEmptyHash(text):
+	case listfile.IsEmptyHash(text):
 		return hashOfEmpty
 	case listfile.IsRounded(number):
 		return roundedNumber
@@ -36,5 +35,5 @@ var truncatedCard = regexp.MustCompile(`^(?:[0-9][ -]?){6,}[*xX][*xX -]+[0-9]{4}
 
 // isSharedByPayers reports whether a payer's cell is a placeholder, or is masked too much to identify anybody.
 func isSharedByPayers(kind risk.Kind, text string) bool {
-	return cell.IsPlaceholderOfKind(kind, text) || cell.IsMasked(text) && !truncatedCard.MatchString(text)
+	return listfile.IsPlaceholderOfKind(kind, text) || listfile.IsMasked(text) && !truncatedCard.MatchString(text)
 }

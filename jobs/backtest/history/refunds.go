@@ -5,7 +5,6 @@ import (
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/client/listfile"
-	"github.com/risknet/risknet/internal/payment/cell"
 	"github.com/risknet/risknet/jobs/scorecard"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/risk/outcome"
@@ -15,7 +14,7 @@ import (
 func (t *paymentTable) readRefundMark(cells []string) (bool, error) {
 	text := firstFilled(cells, t.refund)
 	if text == "" {
-		return slices.ContainsFunc(t.types, func(i int) bool { return cell.IsRefundType(cells[i]) }), nil
+		return slices.ContainsFunc(t.types, func(i int) bool { return listfile.IsRefundType(cells[i]) }), nil
 	}
 	var q client.Question
 	err := q.Set(fieldRefund, text)

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/risknet/risknet/check"
-	"github.com/risknet/risknet/internal/listing/optional"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
 )
@@ -19,7 +18,7 @@ type listingCache struct {
 	byKey     map[check.Key][]risk.ListingDetail
 }
 
-var _ optional.TruncatingSource = (*listingCache)(nil)
+var _ check.TruncatingSource = (*listingCache)(nil)
 
 const maxCachedKeys = 1 << 16
 

@@ -18,10 +18,10 @@ import (
 
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/check/brake"
-	"github.com/risknet/risknet/internal/payment/counted"
 	"github.com/risknet/risknet/internal/sys/durable"
 	"github.com/risknet/risknet/node/base/env"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/payment"
 )
 
 const (
@@ -92,7 +92,7 @@ func (p *payers) prefetch(q *check.Query) {
 func (p *payers) add(q *check.Query) {
 	payer := q.PayerIndex()
 	hasAmountOrID := q.Payment.Amount != 0 || q.Payment.TransactionID != ""
-	if payer < 0 || q.Foreign != nil || !counted.IsPayment(q.Payment.Phase, q.Payment.Purpose, hasAmountOrID) {
+	if payer < 0 || q.Foreign != nil || !payment.IsCounted(q.Payment.Phase, q.Payment.Purpose, hasAmountOrID) {
 		return
 	}
 	table := p.firstDay.Load()

@@ -6,7 +6,6 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
-	"github.com/risknet/risknet/internal/listing/onboarding"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/risk/duty"
 	"github.com/risknet/risknet/store"
@@ -39,7 +38,7 @@ func (k *Keeper) readOwnListings(e *check.Exception, tokens []*apiv1.AskedListin
 			return ownListings{}
 		}
 		for i := range details {
-			if l := &details[i].Listing; l.Reporter == e.Reporter && !onboarding.IsUnrelatedTo(&details[i], e.Leaf, e.Expires) {
+			if l := &details[i].Listing; l.Reporter == e.Reporter && !risk.IsUnrelatedOnboarding(&details[i], e.Leaf, e.Expires) {
 				own.all = append(own.all, *l)
 			}
 		}

@@ -6,10 +6,10 @@ import (
 	"github.com/risknet/risknet/api/stored"
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
-	"github.com/risknet/risknet/internal/payment/counted"
 	"github.com/risknet/risknet/node/base/recordlog"
 	"github.com/risknet/risknet/node/serving/checklog"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/payment"
 )
 
 // maxEarlierRecords limits the records that are read for one key in one log. Otherwise a file with the same
@@ -130,7 +130,7 @@ func (s *earlierSearch) add(checkedAt int64, record []byte) {
 func (s *earlierSearch) decode(record []byte) *apiv1.Decision {
 	if !s.query.Payment.IsRefund {
 		d, _ := ReadDecision(record)
-		if d == nil || !counted.IsPaymentByName(d.Payment.GetPhase(), d.Payment.GetPurpose(), true) {
+		if d == nil || !payment.IsCountedByName(d.Payment.GetPhase(), d.Payment.GetPurpose(), true) {
 			return nil
 		}
 		return d

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/check"
-	"github.com/risknet/risknet/internal/listing/onboarding"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/risk/duty"
 	"github.com/risknet/risknet/store"
@@ -57,7 +56,7 @@ func (k *Keeper) hasEffect(ctx context.Context, view *check.View, e *check.Excep
 		l := &detail.Listing
 		wasEnded := l.EndedAt != 0 && l.StateAt(now) != risk.Expired
 		return !wasEnded && l.Reporter == e.Reporter && e.MayBelongToListing(l.ID.Leaf, l.ReportedAt) &&
-			!onboarding.IsUnrelatedTo(&detail, e.Leaf, e.Expires)
+			!risk.IsUnrelatedOnboarding(&detail, e.Leaf, e.Expires)
 	}), err
 }
 

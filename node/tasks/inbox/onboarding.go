@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/listing/onboarding"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -27,6 +26,6 @@ func markOnboardingOnly(e *apiv1.InboxEntry, isOnly bool) (hasWidened bool) {
 
 func hasTermination(listings []risk.ListingDetail, now int64) bool {
 	return slices.ContainsFunc(listings, func(detail risk.ListingDetail) bool {
-		return detail.ActiveAt(now) && detail.Report().Listing.Item.Origin == onboarding.TerminationOrigin
+		return detail.ActiveAt(now) && detail.Report().Listing.Item.Origin == risk.TerminationOrigin
 	})
 }

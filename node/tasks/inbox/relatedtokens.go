@@ -6,7 +6,6 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
-	"github.com/risknet/risknet/internal/listing/onboarding"
 	"github.com/risknet/risknet/node/base/shared"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
@@ -20,7 +19,7 @@ type relatedTokens struct {
 }
 
 func (r relatedTokens) add(subject store.Key, token risk.Token) {
-	key := store.Key{Kind: onboarding.RelatedKind(subject.Kind), Token: token}
+	key := store.Key{Kind: risk.RelatedKind(subject.Kind), Token: token}
 	if _, isKnown := r.subjects[key]; !isKnown {
 		r.subjects[key] = subject
 		r.bySubject[subject] = append(r.bySubject[subject], key)

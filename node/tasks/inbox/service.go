@@ -11,7 +11,6 @@ import (
 	"github.com/risknet/risknet/api/partner"
 	"github.com/risknet/risknet/api/rpcerror"
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/listing/onboarding"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/loop"
 	"github.com/risknet/risknet/node/base/env"
@@ -138,7 +137,7 @@ func (k *Keeper) WatchSubjects(ctx context.Context, req *apiv1.WatchSubjectsRequ
 		}
 	}
 	for i, t := range req.Related {
-		if len(t.Token) != len(risk.Token{}) || len(t.Subject) != len(t.Token) || onboarding.RelatedKind(kind) == 0 {
+		if len(t.Token) != len(risk.Token{}) || len(t.Subject) != len(t.Token) || risk.RelatedKind(kind) == 0 {
 			return nil, rpcerror.Errorf(problem.Invalid, "related[%d]: must have two tokens of 16 bytes, for a watched account, company or agent", i)
 		}
 	}

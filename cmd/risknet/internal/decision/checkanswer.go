@@ -9,13 +9,13 @@ import (
 
 	"github.com/jedib0t/go-pretty/v6/table"
 
+	"github.com/risknet/risknet/api/listing"
 	"github.com/risknet/risknet/api/stored"
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/i18n"
-	"github.com/risknet/risknet/internal/ui/appealtext"
 	"github.com/risknet/risknet/jobs/explain"
 	"github.com/risknet/risknet/risk"
 )
@@ -148,7 +148,7 @@ func printAppealInstructions(w io.Writer, reasons []apiv1.AnswerReason) {
 		if cli.IsChineseLocale() {
 			appeal = client.ExitInChinese(appeal)
 		} else {
-			appeal = appealtext.English(appeal)
+			appeal = listing.AppealInEnglish(appeal)
 		}
 		if len(listings) == 1 {
 			cli.Printf(w, "how to appeal listing %s: %s\n", listings[0], appeal.How)

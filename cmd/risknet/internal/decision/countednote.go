@@ -8,7 +8,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
-	"github.com/risknet/risknet/internal/payment/counted"
+	"github.com/risknet/risknet/risk/payment"
 )
 
 // noteCountedRows says that the rows of a file count as payments, unless none of them can. flags holds the fields
@@ -22,7 +22,7 @@ func noteCountedRows(cmd *cobra.Command, flags *apiv1.Payment, columns []client.
 	}
 	hasAmountOrID := flags.GetAmount() != 0 || flags.GetAmountDecimal() != "" || flags.GetTransactionId() != "" ||
 		hasColumn("amount", "amount_decimal", "transaction_id")
-	if hasColumn("phase") || counted.IsPaymentByName(flags.GetPhase(), flags.GetPurpose(), hasAmountOrID) {
+	if hasColumn("phase") || payment.IsCountedByName(flags.GetPhase(), flags.GetPurpose(), hasAmountOrID) {
 		cli.Note(cmd, "the rows count as payments; to backtest rules without changing any data, use risknet replay FILE")
 	}
 }

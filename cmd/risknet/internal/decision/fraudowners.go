@@ -7,7 +7,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
-	"github.com/risknet/risknet/internal/listing/onboarding"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -18,7 +17,7 @@ func noteOwnersLeftOut(cmd *cobra.Command, out *fraudReportJSON, fileFields, sel
 	})
 	for _, field := range fileFields {
 		kind, _ := risk.ParseKind(strings.TrimPrefix(field, "payee."))
-		if reportsMerchant && slices.Contains(onboarding.OwnerKinds, kind) && !slices.Contains(selected, field) {
+		if reportsMerchant && slices.Contains(risk.OwnerKinds, kind) && !slices.Contains(selected, field) {
 			out.OwnerFields = append(out.OwnerFields, field)
 		}
 	}

@@ -10,13 +10,13 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/risknet/risknet/api/listing"
 	"github.com/risknet/risknet/api/partner"
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/i18n"
-	"github.com/risknet/risknet/internal/listing/terminated"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/jobs/explain"
 	"github.com/risknet/risknet/jobs/usecase"
@@ -162,7 +162,7 @@ func newInboxJSON(e *apiv1.InboxEntry, names client.IdentifiersByToken) inboxJSO
 		Rules:           e.Rules,
 		Listings:        e.Listings,
 		Purposes:        e.Purposes,
-		Termination:     terminated.IsEntry(e),
+		Termination:     listing.IsAboutTermination(e),
 		EndedPurposes:   e.EndedPurposes,
 		Settlement:      e.Settlement,
 		SettlementUntil: apiv1.FormatMillis(e.SettlementUntilMs),

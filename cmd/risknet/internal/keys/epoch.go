@@ -368,7 +368,7 @@ func lostExceptionsText(acceptsLoss bool, ignoredNodes []string) string {
 }
 
 func warnOfClearings(cmd *cobra.Command, c *client.Client, epoch uint32) error {
-	warnings, err := decided.ClearingWarnings(cmd.Context(), c, epoch, wallclock.Now())
+	warnings, err := listing.ClearingWarnings(cmd.Context(), c, epoch, wallclock.Now())
 	for _, warning := range warnings {
 		cli.Note(cmd, "warning: %s", warning)
 	}

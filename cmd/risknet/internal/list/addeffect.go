@@ -13,7 +13,6 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/i18n"
-	"github.com/risknet/risknet/internal/listing/onboarding"
 	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/jobs/usecase"
 	"github.com/risknet/risknet/risk"
@@ -66,8 +65,8 @@ func lookupAddEffect(ctx context.Context, c *client.Client, request *usecase.Imp
 	for _, l := range listings {
 		item := &request.Template.Item
 		isSameReport := l.Reporter == c.Profile().Reporter && l.Code == uint32(item.Code) && l.List == item.List.String() &&
-			onboarding.IsOnly(l.Purposes) == (request.Template.Body.Purposes == risk.PurposeOnboarding)
-		if isSameReport && !decided.HasEnded(l, wallclock.Now()) && l.ExpiresAtMs > effect.listing.GetExpiresAtMs() {
+			risk.IsOnboardingOnly(l.Purposes) == (request.Template.Body.Purposes == risk.PurposeOnboarding)
+		if isSameReport && !listing.HasEnded(l, wallclock.Now()) && l.ExpiresAtMs > effect.listing.GetExpiresAtMs() {
 			effect.listing = l
 		}
 	}

@@ -19,7 +19,6 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
-	"github.com/risknet/risknet/internal/listing/onboarding"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/jobs/audit"
@@ -167,8 +166,8 @@ func printListings(w io.Writer, kind risk.Kind, value string, out listGetOutputJ
 		if l.EndedAt != "" {
 			cli.Printf(w, "%s ended at %s\n", l.ID, l.EndedAt)
 		}
-		if onboarding.IsOnly(l.Purposes) {
-			cli.Printf(w, "%s: %s\n", l.ID, onboarding.Note(l.Kind))
+		if risk.IsOnboardingOnly(l.Purposes) {
+			cli.Printf(w, "%s: %s\n", l.ID, risk.OnboardingNote(l.Kind))
 		}
 	}
 	printCases(w, out.Listings)

@@ -12,7 +12,7 @@ import (
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/i18n"
-	"github.com/risknet/risknet/internal/ui/alarmtext"
+	"github.com/risknet/risknet/jobs/explain"
 )
 
 // certificateWarningPeriod is how far in advance "cluster status" warns of a certificate's expiry.
@@ -62,7 +62,7 @@ func PrintAlarms(cmd *cobra.Command, nodes []*apiv1.StatusRow) {
 		}
 	}
 	for _, alarm := range alarms {
-		cli.Note(cmd, "warning: %s: %s", strings.Join(nodesByAlarm[alarm], ", "), alarmtext.Of(cli.OneLine(alarm)))
+		cli.Note(cmd, "warning: %s: %s", strings.Join(nodesByAlarm[alarm], ", "), explain.Alarm(cli.OneLine(alarm)))
 	}
 }
 
@@ -89,6 +89,6 @@ func SeveralLeadersText(leaders []string) i18n.Text {
 // hasTwoNetworksAlarm reports whether some node has already raised the alarm about a split network.
 func hasTwoNetworksAlarm(nodes []*apiv1.StatusRow) bool {
 	return slices.ContainsFunc(nodes, func(r *apiv1.StatusRow) bool {
-		return slices.ContainsFunc(r.Alarms, alarmtext.IsTwoNetworks)
+		return slices.ContainsFunc(r.Alarms, explain.IsTwoNetworksAlarm)
 	})
 }

@@ -1,16 +1,12 @@
-// Package appealtext words the default appeal instructions for English readers.
-//
-// The default instructions cannot be reworded at their source, because programs of every release
-// recognize them by their text in order to translate them.
-package appealtext
+package listing
 
 import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/risk"
 )
 
-// English returns the instructions as they are displayed. A reporter's own text is not changed.
-func English(appeal apiv1.AnswerExit) apiv1.AnswerExit {
+// AppealInEnglish returns the instructions as they are displayed. A reporter's own text is not changed.
+func AppealInEnglish(appeal apiv1.AnswerExit) apiv1.AnswerExit {
 	defaults := risk.DefaultAppealInstructions()
 	if appeal.How == defaults.How {
 		appeal.How = "Request a review of the report, and explain why it is incorrect."

@@ -1,14 +1,13 @@
-// Package effects describes what an import does to an institution's listings.
-package effects
+package client
 
 import "github.com/risknet/risknet/risk"
 
-// Import collects the effects of one import. Read it after the import has returned.
-type Import struct {
+// ImportEffects collects the effects of one import. Read it after the import has returned.
+type ImportEffects struct {
 	// Changes is nil if the import stopped early, or if a dry run could not compare every record with the listings.
 	Changes *Changes
 	// Cleared lists the identifiers that were left out of their records, because their listings had been cleared.
-	Cleared []Cell
+	Cleared []CellPosition
 	// Terminations lists the IDs of the terminations that a sync kept, although the file lacks their merchants.
 	Terminations []string
 	// Later lists the IDs of the listings that were kept, because they are later than the file's removals.
@@ -30,8 +29,8 @@ type Changes struct {
 	Lifted        int `json:"lifted"`
 }
 
-// Cell is the position of an identifier in a file.
-type Cell struct {
+// CellPosition is the position of an identifier in a file.
+type CellPosition struct {
 	Line int
 	Kind risk.Kind
 }

@@ -1,5 +1,4 @@
-// Package cell interprets the cells of a payment file in the same way for checks, backtests and reports.
-package cell
+package listfile
 
 import (
 	"slices"

@@ -1,4 +1,4 @@
-package cell
+package listfile
 
 import (
 	"crypto/md5"

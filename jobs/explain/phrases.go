@@ -1,4 +1,4 @@
-package alarmtext
+package explain
 
 import (
 	"regexp"
@@ -9,9 +9,9 @@ import (
 
 // A node's status contains its alarms as texts, so they are recognized by their phrases.
 
-// kindOf returns the element of Kinds that identifies an alarm, or "".
-func kindOf(alarm string) string {
-	for _, kind := range Kinds {
+// kindOfAlarm returns the element of AlarmKinds that identifies an alarm, or "".
+func kindOfAlarm(alarm string) string {
+	for _, kind := range AlarmKinds {
 		if strings.Contains(alarm, i18n.KeyOf(kind).English) {
 			return kind
 		}
@@ -19,15 +19,15 @@ func kindOf(alarm string) string {
 	return ""
 }
 
-// IsTwoNetworks reports whether an alarm says that the network has split.
-func IsTwoNetworks(alarm string) bool {
+// IsTwoNetworksAlarm reports whether an alarm says that the network has split.
+func IsTwoNetworksAlarm(alarm string) bool {
 	return strings.Contains(alarm, "two networks run under one name")
 }
 
 var ruleOffPattern = regexp.MustCompile(`^the hub has turned rule (\S+) off until (\S+): `)
 
-// RuleOff reads the alarm that every node raises while a rule is turned off.
-func RuleOff(alarm string) (rule, until string, isRuleOff bool) {
+// RuleOffAlarm reads the alarm that every node raises while a rule is turned off.
+func RuleOffAlarm(alarm string) (rule, until string, isRuleOff bool) {
 	match := ruleOffPattern.FindStringSubmatch(alarm)
 	if match == nil {
 		return "", "", false

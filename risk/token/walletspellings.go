@@ -1,8 +1,4 @@
-// Package walletname recognizes further spellings of wallet operators, such as WeChat港币钱包.
-//
-// They cannot become part of a wallet's normal form, because that would change the tokens of wallets that are
-// already listed under these spellings.
-package walletname
+package token
 
 import (
 	"cmp"
@@ -12,12 +8,12 @@ import (
 
 const hongKong = "港币|港幣|港元|香港|hk|hkd|hongkong"
 
-// operators maps each folded spelling to the operator's name.
-var operators = func() map[string]string {
+// operatorsBySpelling maps each folded spelling to the operator's name.
+var operatorsBySpelling = func() map[string]string {
 	bySpelling := map[string]string{}
 	// Each part of a spelling lists its alternatives.
 	add := func(operator string, parts ...string) {
-		for _, spelling := range combine(append(parts, "|wallet|ewallet|电子钱包|钱包|錢包")) {
+		for _, spelling := range combineSpellings(append(parts, "|wallet|ewallet|电子钱包|钱包|錢包")) {
 			bySpelling[spelling] = operator
 		}
 	}
@@ -32,11 +28,11 @@ var operators = func() map[string]string {
 	return bySpelling
 }()
 
-func combine(parts []string) (spellings []string) {
+func combineSpellings(parts []string) (spellings []string) {
 	if len(parts) == 0 {
 		return []string{""}
 	}
-	for _, rest := range combine(parts[1:]) {
+	for _, rest := range combineSpellings(parts[1:]) {
 		for first := range strings.SplitSeq(parts[0], "|") {
 			spellings = append(spellings, first+rest)
 		}
@@ -44,21 +40,21 @@ func combine(parts []string) (spellings []string) {
 	return spellings
 }
 
-// Operator returns the name of the operator that text spells, or "". The text may end with a note, as in
+// WalletOperatorOf returns the name of the operator that text spells, or "". The text may end with a note, as in
 // 微信(港币钱包) or Boost (Malaysia).
-func Operator(text string) string {
+func WalletOperatorOf(text string) string {
 	brand, _, _ := strings.Cut(text, "(")
-	return cmp.Or(operators[fold(text)], operators[fold(brand)])
+	return cmp.Or(operatorsBySpelling[foldSpelling(text)], operatorsBySpelling[foldSpelling(brand)])
 }
 
-// IsAlias reports whether a name that consists of lower-case letters and digits spells an operator with another name.
+// isOperatorSpelling reports whether a name that consists of lower-case letters and digits spells an operator with another name.
 // It is fast enough for every check.
-func IsAlias(folded string) bool {
-	operator, isKnown := operators[folded]
+func isOperatorSpelling(folded string) bool {
+	operator, isKnown := operatorsBySpelling[folded]
 	return isKnown && operator != folded
 }
 
-func fold(text string) string {
+func foldSpelling(text string) string {
 	return strings.Map(func(c rune) rune {
 		if unicode.IsLetter(c) || unicode.IsDigit(c) {
 			return unicode.ToLower(c)

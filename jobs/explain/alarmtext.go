@@ -1,12 +1,10 @@
-// Package alarmtext explains a node's alarms in Chinese. Nodes send an alarm as English text, which has
-// a fixed phrase for its kind.
-package alarmtext
+package explain
 
 import "github.com/risknet/risknet/internal/i18n"
 
-// Kinds has the phrase that identifies each kind of alarm in node/replica/alarms/kinds.go. The
+// AlarmKinds has the phrase that identifies each kind of alarm in node/replica/alarms/kinds.go. The
 // catalogue translates a phrase to an explanation of the whole alarm. The first match counts.
-var Kinds = []string{
+var AlarmKinds = []string{
 	"{alarm}not ready: ",
 	"{alarm}damage: a listed ",
 	"{alarm}does not answer, and said last",
@@ -61,18 +59,18 @@ var Kinds = []string{
 	"{alarm}token_keys: the key of epoch",
 }
 
-// Of returns an alarm as a text. In Chinese, its explanation comes first. The English follows, because
+// Alarm returns an alarm as a text. In Chinese, its explanation comes first. The English follows, because
 // the node's operators need its details.
-func Of(alarm string) i18n.Text {
+func Alarm(alarm string) i18n.Text {
 	explained := i18n.Textf("A node has raised an alarm; tell its operators: %s", alarm)
-	if kind := kindOf(alarm); kind != "" {
+	if kind := kindOfAlarm(alarm); kind != "" {
 		explained = i18n.Textf("{explained alarm}%s. (%s)", i18n.Textf(kind), alarm)
 	}
 	return i18n.Pair("%[1]s", "%[2]s", alarm, explained)
 }
 
-// IsClock reports whether an alarm says that the node's clock differs from another clock or from the ledger's time.
-func IsClock(alarm string) bool {
-	kind := kindOf(alarm)
+// IsClockAlarm reports whether an alarm says that the node's clock differs from another clock or from the ledger's time.
+func IsClockAlarm(alarm string) bool {
+	kind := kindOfAlarm(alarm)
 	return kind == "{alarm}this node's clock is" || kind == "{alarm}the ledger's time is ahead"
 }

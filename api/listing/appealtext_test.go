@@ -1,4 +1,4 @@
-package appealtext
+package listing
 
 import (
 	"testing"
@@ -9,7 +9,7 @@ import (
 
 func TestOnlyDefaultInstructionsAreReworded(t *testing.T) {
 	defaults := risk.DefaultAppealInstructions()
-	got := English(apiv1.AnswerExit{How: defaults.How, Papers: "Your business license.", Whom: defaults.Whom, Days: 3})
+	got := AppealInEnglish(apiv1.AnswerExit{How: defaults.How, Papers: "Your business license.", Whom: defaults.Whom, Days: 3})
 	want := apiv1.AnswerExit{
 		How:    "Request a review of the report, and explain why it is incorrect.",
 		Papers: "Your business license.",

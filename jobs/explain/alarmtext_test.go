@@ -1,4 +1,4 @@
-package alarmtext
+package explain
 
 import (
 	"strings"
@@ -8,10 +8,10 @@ import (
 )
 
 func TestEachKindIsExplained(t *testing.T) {
-	for _, kind := range Kinds {
+	for _, kind := range AlarmKinds {
 		key := i18n.KeyOf(kind)
 		alarm := "n1: " + key.English + " 100%"
-		text := Of(alarm)
+		text := Alarm(alarm)
 		if !key.IsTranslated() || text.String() != alarm || !strings.HasPrefix(text.Chinese(), key.Chinese()) || !strings.Contains(text.Chinese(), alarm) {
 			t.Errorf("%s: got %q and %q", kind, text, text.Chinese())
 		}
