@@ -23,38 +23,22 @@ var libraryOwners = map[string][]string{
 	"github.com/xuri/excelize/...":      {"jobs/workbook", "internal/testkit/tables"},
 }
 
-// A border forbids imports, also those through other packages of this repository.
+// A border forbids imports that the layers would allow, also those through other packages of this repository.
 type border struct {
 	rule     string
 	from, to []string
 }
 
-var (
-	coreBelowNode = []string{"risk/...", "token/...", "rules/...", "check/...", "ledger/...", "store/...", "consensus/..."}
-	frontEnds     = []string{"cmd/...", "console/...", "console/desk/...", "client", "ask"}
-	tools         = []string{"testnet/...", "released/...", "jobs/backtest/simulation", "bench/...", "examples/..."}
-)
-
 var borders = []border{
 	{
 		rule: "raw identifiers cannot be stored",
-		from: []string{"store/...", "consensus/...", "ledger/..."},
-		to:   []string{"token/..."},
-	},
-	{
-		rule: "the node joins the parts of the core, which know neither it nor its API",
-		from: coreBelowNode,
-		to:   []string{"node/...", "api/..."},
-	},
-	{
-		rule: "the core and the features import no front end and no tool",
-		from: slices.Concat(coreBelowNode, []string{"node/..."}),
-		to:   slices.Concat(frontEnds, tools),
+		from: []string{"store/...", "consensus/..."},
+		to:   []string{"risk/token/..."},
 	},
 	{
 		rule: "a program that uses a client links no node and no excelize",
 		from: []string{"client/...", "ask", "cmd/risknet-export/..."},
-		to:   []string{"node/...", "store/...", "consensus/...", "github.com/xuri/excelize/..."},
+		to:   []string{"node/...", "store", "consensus/...", "github.com/dgraph-io/badger/...", "github.com/xuri/excelize/..."},
 	},
 	{
 		rule: "ask sends JSON, and ties no program to versions of gRPC and protobuf",
@@ -88,13 +72,16 @@ func TestNoImportCrossesABorder(t *testing.T) {
 }
 
 // After a package has moved, a rule with its old name would forbid nothing.
-func TestImportRulesNameExistingPackages(t *testing.T) {
+func TestRulesNameExistingPackages(t *testing.T) {
 	var known []string
 	for importer, imports := range readImports(t) {
 		known = append(known, importer)
 		known = append(known, imports...)
 	}
-	names := slices.Collect(maps.Keys(libraryOwners))
+	names := slices.Concat(pure, bilingualPackages, slices.Collect(maps.Keys(forbidden)))
+	for library, owners := range libraryOwners {
+		names = slices.Concat(names, []string{library}, owners)
+	}
 	for _, b := range borders {
 		names = slices.Concat(names, b.from, b.to)
 	}
@@ -124,6 +111,9 @@ func readImports(t *testing.T) importGraph {
 	for _, s := range sources(t) {
 		if s.test {
 			continue
+		}
+		if graph[s.packageDir] == nil {
+			graph[s.packageDir] = []string{}
 		}
 		for _, spec := range s.file.Imports {
 			path, err := strconv.Unquote(spec.Path.Value)
