@@ -16,4 +16,20 @@
 // A [Client], an [Author] and an [Asker] may be used by any number of goroutines. The Run methods of [Importer] and
 // [Checker] start goroutines, and return when all of them have ended. Calls to the same callback never overlap.
 // An Asker has two goroutines for each of its streams; Close ends them.
+//
+// # Larger tasks
+//
+// The packages below this one build on it: frauds turns confirmed frauds into reports, days closes days and
+// builds monthly reports, complaints handles complaints, admin manages institutions and the hub's keys, and
+// load measures a node. Package listfile reads the files. Their names may change in any release.
+//
+// # Imports
+//
+// An import extends unchanged listings by their ids, at about one bit each. TestExtendingMatchesResending
+// compares that with a report for each record.
+//
+// Moving a listing to a new token never bypasses a ruling (oldtokens.go). Only the reporter knows that two
+// tokens belong to one subject, so the state machine cannot itself transfer a suspension, complaint, cap or
+// exoneration. The importer therefore reports such a subject under its old token. When it does move a
+// listing, it lifts the old one with the reason "alone", which does not count as an error.
 package client

@@ -8,7 +8,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// A move must not override a decision; see package decided. So if a subject has a decision under an older token,
+// A move must not override a decision; see [listing.Decision]. So if a subject has a decision under an older token,
 // an import reports it under that token. The network then treats the record as it did before the token changed:
 // it renews a suspended, disputed or capped listing, and refuses a cleared subject without new evidence.
 // Once no decision applies, the next import moves the listing.

@@ -36,4 +36,27 @@
 //
 // All methods of [Replica] can be called from any goroutine. Raft's goroutines call the machine as
 // described at [Machine]. [Replica.Stop] waits for all goroutines.
+//
+// # Additions to hashicorp/raft
+//
+//   - Raft follows any server that claims a higher term. Here, a server follows only the leader that it voted
+//     for, or one that enough voters confirm (claims.go). A losing candidate can still mislead the one server
+//     that voted for it, but a comparison of ledger roots reveals that. A new server cannot know the voters,
+//     so it follows any server until it has caught up once.
+//   - Each peer has its own transport, because raft's transport does not report on which connection a message
+//     arrived. Sizes are checked before anything is decoded.
+//   - Requests to confirm the leader share rounds of heartbeats. The rounds are spaced out, and go only to
+//     voters, over their own connections (confirm.go).
+//   - A slow disk can take longer to store a vote than raft's election timer allows. So an election lasts
+//     until the voters have responded, and no second candidate gets a pre-vote meanwhile (election.go).
+//   - Late messages break raft's guarantees in four ways. So only raft's main loop changes term and role
+//     (heartbeat.go). A follower commits only entries that are known to match the leader's log, and a late
+//     image deletes no acknowledged entry (follower.go). A failed leadership transfer is retried only after
+//     its target has caught up (transfer.go).
+//   - The log has an end marker. Without it, raft-wal would mistake damage in the last batch for an
+//     incomplete write.
+//   - While an image is in transit, its sender keeps the entries that follow it. Otherwise the log could be
+//     truncated faster than images arrive.
+//   - Raft drops batches at random while it shuts down. So no entry is applied once the shutdown has begun,
+//     and the rest is applied after the next start.
 package consensus

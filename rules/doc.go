@@ -16,4 +16,10 @@
 //
 // The package never reads the state of the network, a clock or random numbers. The same program
 // always makes the same decision for the same facts.
+//
+// For speed, index.go also skips rules that cannot fire, and arithmetic.go computes without cel-go.
+// TestDecideAgreesWithCEL compares both with cel-go.
+//
+// A rule that depends on a listing has that listing's cap (ceiling.go). Otherwise one careless rule would
+// make an unconfirmed report deny payments everywhere.
 package rules

@@ -1,17 +1,3 @@
-// Package desk is the server through which the officers and programs of one member work. It has the
-// profile and the signing key, so that they need none.
-//
-//   - config.go: desk.yaml
-//   - desk.go: opens the folder and the profile
-//   - serve.go: the ports
-//   - watch.go: readiness, and warnings about the nodes
-//   - merchants.go: keeps the table of merchants current
-//   - announce.go: tells the webhook what is urgent
-//   - probes.go: probes and metrics
-//   - backup.go: the folder as an archive
-//
-// Its parts are the packages signin, team, trail, merchants, webhook and programs. The
-// pages are those of package console.
 package desk
 
 import (

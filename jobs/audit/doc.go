@@ -10,4 +10,7 @@
 //
 // Everything here runs on the caller's goroutine and ends with its context; a
 // Replica has one user at a time.
+//
+// A Replica keeps its own Merkle tree, so it can tell bytes that changed in transit from a wrong history that
+// a node has signed. It replays commands with the production state machine, not a copy.
 package audit

@@ -1,7 +1,7 @@
-// Package explain produces English and Chinese descriptions of administrative commands, rule set
-// changes and trial results. The command line and the web console share it, so a person who
-// signs a command sees the same description in both. Descriptions are derived from the signed bytes
-// and the current state of the network.
+// Package explain describes administrative commands, rule set changes, trial results, inbox entries and
+// alarms in English and Chinese. The command line and the web console share it, so a person who signs a
+// command sees the same description in both. A command's description is derived from the signed bytes and the
+// current state of the network.
 package explain
 
 import (

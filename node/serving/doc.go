@@ -6,4 +6,16 @@
 // A [Service] accesses the rest of the node only through its [Config]. [Keys] holds the token keys,
 // and [AnswerUsage] says how the institution may use answers. Both contain copies of replicated data,
 // which the node keeps up to date.
+//
+// # Overload
+//
+// A gRPC connection has one reader, so the node can see its queue (loadshedding.go). JSON requests wait
+// unseen, in the kernel and in Go's run queue. So jsonqueue.go reconstructs their queue from the kernel's
+// arrival times, on Linux only. It rejects at most one check in two, because callers that retry at once could
+// otherwise keep the node busy with rejections alone.
+//
+// # Fast path
+//
+// question.go reads requests without generated code. FuzzRequest compares it with the code that is generated
+// from the .proto files.
 package serving

@@ -1,6 +1,3 @@
-// Package blame decides what an institution reports about the payee of a fraud. Either the payee is to
-// blame, or the payers' cards and accounts were stolen elsewhere. The decision uses only the institution's own
-// payments.
 package blame
 
 import (

@@ -7,4 +7,7 @@
 //
 // The package counts payments, not risk checks. The two numbers differ, because a payment may be
 // checked twice or not at all.
+//
+// A closed [Day] is published as a salted hash of its totals. That format is frozen, and chapter_test.go has
+// its test vectors.
 package figures

@@ -3,6 +3,14 @@
 //
 // A token is a member of the blacklist while it has a listing in force that may be used for screening, and that does
 // not name a victim. A hint may know less than the store, but never contradicts it.
+//
+// The store computes a hint in the transaction that changes a listing, so both take effect in the same view.
+// The Redis endpoint answers membership queries from the hint's expiry, and a check uses its id to skip the
+// search of badger's index.
+//
+// If a hint is inconclusive, the node reads the store. That happens within 17.5 minutes of the expiry, before
+// a listing takes effect, for linked merchant numbers, while the node's clock is behind a network time that
+// was reset, and if memory does not suffice for a filter of twice the current size.
 package listinghint
 
 import "github.com/risknet/risknet/risk"

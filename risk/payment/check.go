@@ -1,8 +1,3 @@
-// Package payment defines a payment, its payer and its finding. A node stores checks and outcomes, and
-// [Group] folds them into payments by the rule in docs/reference/counters.md.
-//
-// Package stored converts a node's decisions. The velocity counters apply the same rule in their own
-// allocation-free code, which is tested against this package.
 package payment
 
 import (

@@ -20,4 +20,21 @@
 // Go. If an update changes a normal form, this counts as such a change.
 //
 // All functions can be used from any goroutine. They never block.
+//
+// # Format
+//
+// A token is the first 16 bytes of HMAC-SHA256(epoch key, version | kind | length | value).
+//
+// Released clients compute the normal forms, so a listing matches other spellings through a second token, of
+// the subject's plain form (plain.go). With a separate listing for each form, both would have to be lifted
+// and disputed. With a mapping between tokens, a member could give any subject the listings or the protection
+// of another.
+//
+// # Fast paths
+//
+//   - ASCII identifiers have their own code for normal forms. FuzzShortWays compares it with the general
+//     code.
+//   - lanes.go hashes up to eight identifiers at once, with AVX-512 and outside FIPS mode.
+//     TestLanesAgreeWithTheStandardLibraryAndKeepNoValue and FuzzManyLookupsEqualSingleOnes compare it with
+//     the standard library's HMAC.
 package token

@@ -18,4 +18,19 @@
 //
 // A payment changes the tables by sums and maxima only, so nodes that get the same payments in
 // different orders agree. The model in the tests of package check is the reference for all facts.
+//
+// # Reasons
+//
+//   - Most time goes to cache misses. So a subject's payments lie in one block, the tables use huge pages,
+//     and warm.go prefetches the entries of all subjects of a check at once.
+//   - Tables grow in small steps, so no check waits long. A full shard evicts its oldest payments, so memory
+//     covers the same period for all subjects.
+//   - Habits have their own table, because they outlive the payments by months. The table of counted subjects
+//     is separate too, because busy subjects and the saved format need it.
+//   - Attempts are kept in sets of eight, and those of one transaction id can overflow into the next seven
+//     sets. A set only refers to its attempts, so the table grows without copying them.
+//   - A check locks its order and its payer from reading the counters until it has counted the payment. Nodes
+//     share no locks, because a check must not wait for the network.
+//   - A busy subject keeps a tally of its counterparties (parties.go). TestTalliesAgreeWithTheCells compares
+//     it with a full count.
 package counters

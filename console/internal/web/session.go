@@ -1,5 +1,8 @@
 // Package web is the kit of the console: the guard, the page and its layout, forms, faults, tables,
 // charts and tasks. It knows no page. Each area hands in its pages as an [Area].
+//
+// A confirmation sends back only the id of the form whose plan was shown (confirm.go), so a person confirms
+// exactly the file that was read.
 package web
 
 import (

@@ -1,4 +1,8 @@
 // Package cores says among how many workers to divide a job, and whether work in the background is using the cores.
+//
+// Go has no goroutine priorities, and lets a goroutine run for 10 ms, so a check could wait behind background
+// work. Work that can saturate the cores therefore calls [BeginWork], and the node's command raises
+// GOMAXPROCS meanwhile. The operating system then runs a check at once, without starving the other work.
 package cores
 
 import (

@@ -1,8 +1,3 @@
-// Package pace makes the scans that nobody waits for yield to checks. While a node answers checks, all such
-// scans together cost about a tenth of a core. They get that share under any load, so they always finish.
-//
-// The code that starts a scan knows that nobody waits for it, and says so with [Pacer.Scan]. The scan calls
-// [Step] for each item. With any other context, the same code runs at full speed.
 package pace
 
 import (

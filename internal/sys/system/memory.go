@@ -1,4 +1,5 @@
-// Package system reports how much memory and disk space a node can use.
+// Package system reports how much memory and disk space a node can use, and how many file descriptors it has
+// open.
 package system
 
 import (

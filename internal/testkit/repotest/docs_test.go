@@ -75,7 +75,6 @@ func TestFilesAndNamesInDocsExist(t *testing.T) {
 	if err != nil || len(topics) == 0 {
 		t.Fatalf("found no pages in docs/design (error: %v)", err)
 	}
-	topics = append(topics, "docs/reference/fast-paths.md")
 	for _, page := range append([]string{"DESIGN.md", "docs/changing.md"}, topics...) {
 		text, err := os.ReadFile(page)
 		if err != nil {

@@ -8,7 +8,7 @@ import (
 )
 
 // Generator adds to a world what real payments show and the Handbook's simulator lacks. Each addition is
-// off at its zero value. The fields are not in World, because package replay publishes that type.
+// off at its zero value.
 //
 // Online merchants are numbered after the terminals: first the large ones, then the cheating ones.
 type Generator struct {

@@ -1,6 +1,10 @@
 // Package siblings copies own data between the nodes of one institution, which are called siblings.
 // Each kind brings its own calls and formats, as an [owndata.CopyStep]. This package decides when the
 // steps run, and what happens if a sibling does not answer.
+//
+// Own data, such as exceptions, the inbox, holds and escrows, is not part of the replicated state. Siblings
+// copy it from each other every second, and acknowledge changes without coordinating. Package conflicts
+// reports an acknowledged change that a merge has discarded.
 package siblings
 
 import (

@@ -1,17 +1,3 @@
-// Package losses notices when a node has lost its own data, and merges the own data of a backup.
-//
-// A node with a new data directory is undecided until the other nodes have said whether they have seen it
-// before. If they have, or if a backup was restored, the node has an incident: an alarm and an inbox entry,
-// until an operator closes the entry.
-//
-//   - state.go: what the node remembers in its data directory
-//   - staging.go: unpacks a backup for a stopped node
-//   - keeper.go: decides whether data were lost
-//   - contacts.go: exchanges contacts with the institution's other nodes
-//   - restore.go: merges an unpacked backup
-//   - incident.go: the alarm and the inbox entry
-//   - controls.go: whether the node has its own rules, lists and exceptions
-//   - anchor.go: what it remembers of them outside its data directory
 package losses
 
 import (

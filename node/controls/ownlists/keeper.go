@@ -1,6 +1,9 @@
 // Package ownlists keeps the lists that an institution has imported only for itself. An import is a head
 // and its parts, as shared records that never change. They are not exceptions, which hide listings: a node
 // that does not know them applies nothing. An import either gives an advice, or fills a named list for own rules.
+//
+// A named list has "list:NAME" in its advice field, so it is stored, copied and expired like the other lists.
+// A rule can name a list only by a constant, so a check looks up only the lists that the own rule set names.
 package ownlists
 
 import (

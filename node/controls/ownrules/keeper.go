@@ -1,14 +1,3 @@
-// Package ownrules keeps an institution's own rule set on its nodes. Each publication is a shared
-// record that never changes, and the one with the highest id is in force. So siblings agree without
-// asking each other.
-//
-//   - keeper.go: follows the records, and gives the set to the checker
-//   - history.go: the publications
-//   - service.go: the calls
-//   - siblings.go: what a change asks the institution's other nodes
-//   - brake.go: reverts rules that stop too many payments
-//   - baseline.go: the set and the limit with which the brake compares
-//   - entries.go: what the inbox is told
 package ownrules
 
 import (

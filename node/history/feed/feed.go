@@ -1,5 +1,11 @@
 // Package feed gives an institution the decisions and outcomes in a node's logs, oldest first, from a cursor. The
 // node keeps nothing about a reader between two calls.
+//
+// A reader therefore cannot delay a check, or the removal of old records. The feed returns only synced
+// records. Otherwise a cursor could point past the end of the log after a power failure.
+//
+// A cursor names a position and a run of the log, from one start of the node to the next stop. After a
+// restore, the log does not know that run, and positions the cursor by its timestamp.
 package feed
 
 import (

@@ -1,19 +1,3 @@
-// Package lookback raises alerts about past payments when the blacklist or the rules change.
-//
-// The node records each check in a log (see package checklog). When a listing changes, the [Keeper] finds the
-// checks of the listed subject and alerts the node's institution. The journal (see [store.Journal]) keeps the
-// alerts, and a note of what the institution knows about each of these payments.
-//
-//   - keeper.go: opens the journal, and removes its old notes
-//   - search.go: collects changed listings
-//   - pass.go, review.go: find the payments that a change concerns
-//   - examine.go: decides which alerts a payment gets
-//   - rotation.go, pairing.go: connect the payments from before a key rotation to newer tokens
-//   - replacements.go, moves.go: follow the listings that have moved to a new token
-//   - pace.go: throttles the search during bulk imports
-//   - stopped.go: re-evaluates stopped payments after a rule change
-//   - paid.go: finds the subjects of earlier payments
-//   - alerts.go: streams alerts to the institution
 package lookback
 
 import (

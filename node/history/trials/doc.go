@@ -29,4 +29,7 @@
 //   - stages.go: handles rule sets that are being rolled out in stages
 //   - tally.go: merges the results of several nodes
 //   - anonymizer.go: anonymizes results for other institutions
+//
+// A trial of own velocity rules runs on one node, because counters need all siblings' checks in order. That
+// node merges their logs, and passes them through the live counting code.
 package trials

@@ -35,4 +35,20 @@
 //	advised.go            reads answers stricter than allow, to re-check them after a rule change
 //	questions.go          records the hub's questions
 //	merge.go              merges the result pages of several nodes
+//
+// # Reasons
+//
+//   - Each check is recorded once, for searches, trials, look-back and the comparison before an import. The
+//     records are not in badger, whose cost per key is too high for the rate of checks.
+//   - The disk never blocks a live check. If the log's queue is full, the record is dropped and counted. A
+//     check waits for a search only if it concerns a past payment that the counters do not recognize.
+//   - An approval searches every file of the last two days, because terminals reuse transaction ids. A Bloom
+//     filter of each file's keys spares most of the reads.
+//   - A search by time or subject skips the copies in the findings log, because frauds without the payments
+//     around them would distort every share.
+//   - A finding can change a habit months after the counters have forgotten the payment. The decisions on all
+//     the institution's nodes therefore determine whether the habit includes the amount.
+//   - Earlier releases stored a copy of an outcome with each of a customer's attempts. Readers drop the extra
+//     copies of an authorization result. The copies of a finding remain, and one confirmed_good clears them
+//     all.
 package decisions

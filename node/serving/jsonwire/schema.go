@@ -2,6 +2,9 @@
 // requests, and an [Encoder] writes responses.
 //
 // Both take only the usual input. The caller hands all other input to protojson, which also words the errors.
+//
+// TestEveryFieldIsReadAsByProtojson, FuzzConvert, TestEveryFieldIsEncodedAsByProtojson and FuzzEncoder
+// compare both with protojson.
 package jsonwire
 
 import (

@@ -3,6 +3,13 @@
 // The last good copy is the view that a leader has last confirmed. Any sign that the data is wrong,
 // rather than merely old, voids that confirmation in memory and on disk. Checks then have the short
 // limit of stale.max_age, until a leader confirms the view again.
+//
+// Checks have a longer limit during an outage, because an older list still stops most fraud, while a strict
+// limit lets one outage stop every member's payments. Everything else, such as ending a hold or vouching for
+// a peer, needs a recent confirmation since startup.
+//
+// The confirmation is saved every five seconds, with the incarnation, log index and ledger root. The state is
+// synced first, because lost entries can be applied again only with a leader.
 package lastgood
 
 import (

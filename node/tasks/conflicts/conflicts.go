@@ -7,6 +7,9 @@
 //   - conflicts.go: the inbox entry, and conflicts in a history of steps
 //   - log.go: conflicts between changes of which the last one wins
 //   - calls.go: the calls that the log records
+//
+// A new call that can overwrite a colleague's change needs a method in calls.go. Any call that changes own
+// data also needs a line in client/ownwrites.
 package conflicts
 
 import (

@@ -57,7 +57,7 @@ type ListingJSON struct {
 	// the person again).
 	Complaint    string `json:"complaint,omitempty"`
 	VerifiesFrom string `json:"verifies_from,omitempty"`
-	Ruling       string `json:"ruling,omitempty"` // see package rulingstate
+	Ruling       string `json:"ruling,omitempty"` // see risk.RulingBinding
 
 	// These fields are set only for a case, which is a report with several identifiers. The
 	// Identifiers field contains all listings of the case. Matched contains the kinds of identifier
