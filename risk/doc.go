@@ -56,8 +56,7 @@
 //
 //   - The state machine does not weigh reports. Confidence is a pure function of a subject's listings and the
 //     time, so it is not stored, and a replay needs no bodies for it.
-//   - Only the hub can report in an authority's name. Otherwise any member could give its reports that
-//     weight.
+//   - Only the hub's reports carry an authority's weight. Otherwise any member could claim it.
 //   - Each identifier of a [Case] has its own listing, so a check needs no further lookup. A case about a
 //     place, such as a terminal, expires a fixed time after the second-earliest date that its reporters give,
 //     so one wrong date cannot end it early. Its reports expire together, or late ones would keep a cleaned

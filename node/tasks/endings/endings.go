@@ -6,8 +6,6 @@
 // reported afterwards.
 //
 // All nodes of the institution derive the same entries, with the same ids, from their copies of the controls.
-//
-// Expired controls are loaded for 30 more days, so that a node can report an expiry that it missed.
 package endings
 
 import (
