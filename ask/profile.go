@@ -10,25 +10,6 @@ import (
 	"github.com/risknet/risknet/internal/settings"
 )
 
-// profile mirrors client.Profile, so that the command-line tool's profiles can be parsed. This
-// package uses only the first five fields.
-type profile struct {
-	HTTP        string `yaml:"http"`
-	CA          string `yaml:"ca"`
-	Certificate string `yaml:"certificate"`
-	Key         string `yaml:"key"`
-	Institution string `yaml:"institution"`
-
-	Endpoint      string   `yaml:"endpoint"`
-	SigningKey    string   `yaml:"signing_key"`
-	CosigningKeys []string `yaml:"cosigning_keys"`
-	SealingKeys   []string `yaml:"sealing_keys"`
-	Reporter      string   `yaml:"reporter"`
-	LogKey        string   `yaml:"log_key"`
-	Outbox        string   `yaml:"outbox"`
-	Network       string   `yaml:"network"`
-}
-
 // Open reads a profile of the command-line tool and returns a client for its http address. It does
 // not wait for a connection. The caller must call [Client.Close].
 //
@@ -56,7 +37,7 @@ func readProfile(path string) (Config, error) {
 	if err != nil {
 		return Config{}, err
 	}
-	var p profile
+	var p settings.Profile
 	if err := settings.Decode(text, &p); err != nil {
 		return Config{}, err
 	}

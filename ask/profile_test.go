@@ -3,28 +3,12 @@ package ask
 import (
 	"os"
 	"path/filepath"
-	"reflect"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/access/identity"
 )
-
-func yamlKeys(profile any) map[string]reflect.Kind {
-	keys, typ := map[string]reflect.Kind{}, reflect.TypeOf(profile)
-	for i := range typ.NumField() {
-		keys[typ.Field(i).Tag.Get("yaml")] = typ.Field(i).Type.Kind()
-	}
-	return keys
-}
-
-func TestProfileHasAllKeysOfClientProfile(t *testing.T) {
-	if profileKeys, clientKeys := yamlKeys(profile{}), yamlKeys(client.Profile{}); !reflect.DeepEqual(profileKeys, clientKeys) {
-		t.Errorf("got keys\n%v, want the keys of client.Profile\n%v", profileKeys, clientKeys)
-	}
-}
 
 func TestOpenReadsNodeAndFiles(t *testing.T) {
 	runWithNodes(t, 1, func(t *testing.T, network *testNetwork) {

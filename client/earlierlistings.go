@@ -21,7 +21,7 @@ type earlierListing struct {
 	sourceDate int64
 	reportedAt int64
 	decision   listing.Decision
-	ruling     string // see package rulingstate
+	ruling     string // see risk.RulingBinding
 	complaint  string // the ID of the newest one
 	content    uint64 // see hashContent; only of a listing that may move
 	isFalse    bool   // lifted as a false report

@@ -5,8 +5,6 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
-	"os"
-	"path/filepath"
 	"reflect"
 	"regexp"
 	"strings"
@@ -29,29 +27,16 @@ func markdown(text string) string { return strings.ReplaceAll(text, "´", "`") }
 // profileFields returns the fields of client.Profile, with their comments.
 func profileFields(t *testing.T) []*ast.Field {
 	t.Helper()
-	paths, err := filepath.Glob("../client/*.go")
+	file, err := parser.ParseFile(token.NewFileSet(), "../internal/settings/profile.go", nil, parser.ParseComments)
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, path := range paths {
-		text, err := os.ReadFile(path)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if !strings.Contains(string(text), "\ntype Profile struct") {
-			continue
-		}
-		file, err := parser.ParseFile(token.NewFileSet(), path, text, parser.ParseComments)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for node := range ast.Preorder(file) {
-			if spec, ok := node.(*ast.TypeSpec); ok && spec.Name.Name == "Profile" {
-				return spec.Type.(*ast.StructType).Fields.List
-			}
+	for node := range ast.Preorder(file) {
+		if profile, ok := node.(*ast.StructType); ok {
+			return profile.Fields.List
 		}
 	}
-	t.Fatal("package client has no type Profile")
+	t.Fatal("the file has no struct")
 	return nil
 }
 

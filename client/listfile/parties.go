@@ -174,8 +174,6 @@ func (p *party) addPhone(text string) {
 	p.ids = append(p.ids, id)
 }
 
-func collapseSpaces(text string) string { return strings.Join(strings.Fields(text), " ") }
-
 // withRole adds a payment role to a user's column mapping if the title implies one. For example,
 // mapping "payer mobile" to "phone" yields "payer.phone".
 // It changes only payment files. These are the files with o.Repeat set, since a payment can have

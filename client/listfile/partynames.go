@@ -4,6 +4,7 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/risknet/risknet/internal/textform"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -25,7 +26,7 @@ const (
 // addNames adds the names of a party. A semicolon separates two names. Weak aliases go on the watch
 // list.
 func (p *party) addNames(kind risk.Kind, text string, quality nameQuality) {
-	for _, name := range splitNames(collapseSpaces(text)) {
+	for _, name := range splitNames(textform.OneLine(text)) {
 		for _, form := range nameForms(kind, name) {
 			id := identifier{kind: kind, value: "name/" + form, text: name, isWeakAlias: quality == weakAlias}
 			if quality != primaryName {
@@ -91,8 +92,8 @@ func nameForms(kind risk.Kind, name string) []string {
 		}
 		fullName += outside[i+1]
 	}
-	forms := []string{collapseSpaces(fullName)}
-	withoutBrackets := collapseSpaces(strings.Join(outside, " "))
+	forms := []string{textform.OneLine(fullName)}
+	withoutBrackets := textform.OneLine(strings.Join(outside, " "))
 	if isRemovable && withoutBrackets != "" && withoutBrackets != forms[0] {
 		forms = append(forms, withoutBrackets)
 	}
@@ -127,7 +128,7 @@ func splitBrackets(name string) (outside, inside []string) {
 // removeBrackets removes brackets and the text inside them.
 func removeBrackets(name string) string {
 	depth := 0
-	return collapseSpaces(strings.Map(func(c rune) rune {
+	return textform.OneLine(strings.Map(func(c rune) rune {
 		switch {
 		case c == '(':
 			depth++

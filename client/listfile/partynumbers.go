@@ -8,6 +8,7 @@ import (
 	"unicode"
 
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/textform"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/risk/token"
 )
@@ -58,7 +59,7 @@ var companyRegisters = []numberType{
 // description first.
 func findRegister(registers []numberType, descriptions ...string) numberType {
 	for _, text := range descriptions {
-		text = " " + strings.ToLower(collapseSpaces(text)) + " "
+		text = " " + strings.ToLower(textform.OneLine(text)) + " "
 		for _, r := range registers {
 			if strings.Contains(text, r.word) {
 				return r
@@ -156,9 +157,9 @@ const documentWords = " diplomatic service provisional passport national identit
 // country/register/number. If the issuer is unknown, it adds one identifier for each candidate
 // country; see [document.candidateIssuers].
 func (p *party) addNumber(kind risk.Kind, d document) {
-	text := collapseSpaces(strings.Join([]string{d.descriptions[len(d.descriptions)-1], d.number}, " "))
+	text := textform.OneLine(strings.Join([]string{d.descriptions[len(d.descriptions)-1], d.number}, " "))
 	if d.country != "" {
-		text += " (" + collapseSpaces(d.country) + ")"
+		text += " (" + textform.OneLine(d.country) + ")"
 	}
 	id := identifier{kind: kind, text: text}
 	words, number, note := splitNumber(d.number)
@@ -237,7 +238,7 @@ func (p *party) addBank(bic string) {
 // trailing note. The note may be in brackets, follow a comma, or simply follow the number. The
 // number is empty if the split is uncertain.
 func splitNumber(text string) (words, number, note string) {
-	text = collapseSpaces(text)
+	text = textform.OneLine(text)
 	for strings.HasSuffix(text, ")") {
 		open := strings.LastIndexByte(text, '(')
 		if open <= 0 {

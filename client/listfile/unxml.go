@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/textform"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -129,7 +130,7 @@ func (r *unitedNationsReader) next() (party, error) {
 // trimToDate returns the date at the start of text. Some dates in the list are followed by a time zone,
 // which trimToDate removes.
 func trimToDate(text string) string {
-	text = collapseSpaces(text)
+	text = textform.OneLine(text)
 	return text[:min(len(text), len("2026-01-31"))]
 }
 
@@ -143,19 +144,19 @@ var committeeCountries = map[string]string{
 // relatedCountries returns the countries of a person's addresses, followed by the country of the
 // sanctions committee.
 func (un *unitedNationsParty) relatedCountries() []string {
-	reference := collapseSpaces(un.Reference)
+	reference := textform.OneLine(un.Reference)
 	return append(slices.Clone(un.AddressCountries), committeeCountries[reference[:min(2, len(reference))]])
 }
 
 func (un *unitedNationsParty) party(line int, isPerson bool) party {
 	p := party{
 		line:      line,
-		reference: collapseSpaces(un.Reference),
+		reference: textform.OneLine(un.Reference),
 		listed:    trimToDate(un.Listed),
 		delisted:  trimToDate(un.Delisted),
 	}
 	if p.reference == "" {
-		p.reference = collapseSpaces(un.DataID)
+		p.reference = textform.OneLine(un.DataID)
 	}
 	kind := risk.KindCompany
 	if isPerson {
@@ -164,7 +165,7 @@ func (un *unitedNationsParty) party(line int, isPerson bool) party {
 	p.addNames(kind, strings.Join([]string{un.First, un.Second, un.Third, un.Fourth}, " "), primaryName)
 	p.addNames(kind, un.NameInOriginalScript, primaryName)
 	for _, alias := range append(un.Aliases, un.EntityAliases...) {
-		if strings.EqualFold(collapseSpaces(alias.Quality), "low") {
+		if strings.EqualFold(textform.OneLine(alias.Quality), "low") {
 			p.addNames(kind, alias.Name, weakAlias)
 		} else {
 			p.addNames(kind, alias.Name, strongAlias)
@@ -177,11 +178,11 @@ func (un *unitedNationsParty) party(line int, isPerson bool) party {
 		})
 	}
 	for _, d := range un.Documents {
-		if number := collapseSpaces(d.Number); number == "" || strings.EqualFold(number, "na") {
+		if number := textform.OneLine(d.Number); number == "" || strings.EqualFold(number, "na") {
 			continue // a person without documents has an empty element
 		}
 		country := d.Issuer
-		if collapseSpaces(country) == "" {
+		if textform.OneLine(country) == "" {
 			country = d.CountryOfIssue
 		}
 		p.addNumber(kind, document{

@@ -14,6 +14,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client/listfile"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/textform"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/risk/token"
 )
@@ -171,7 +172,7 @@ func (c *content) add(ctx context.Context, f *File, number, name string) *Mercha
 	if first := c.byToken[risk.Token(subject.Tokens[0].Token)]; first != nil {
 		return first
 	}
-	name = strings.Join(strings.Fields(name), " ")
+	name = textform.OneLine(name)
 	m := &Merchant{Number: strings.Clone(number), Name: strings.Clone(name), Subject: subject, folded: fold(name)}
 	c.all = append(c.all, m)
 	for _, t := range subject.Tokens {

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"unicode/utf8"
 )
 
 // differentArgument describes an argument that a translation lacks or formats in another way. A
@@ -95,11 +94,4 @@ func FuzzPO(f *testing.F) {
 			t.Fatalf("%q becomes %q, %v", entries, again, err)
 		}
 	})
-}
-
-func TestWrapKeepsWordsAndMarksTogether(t *testing.T) {
-	got := Wrap("名单记录，可用 --dry-run 试运行（不会报送）。", 8)
-	if want := "名单记录，\n可用\n--dry-run\n试运行（不\n会报送）。"; got != want || !utf8.ValidString(got) {
-		t.Errorf("got %q, want %q", got, want)
-	}
 }

@@ -164,7 +164,7 @@ func parse(text []byte) (*yaml.Node, error) {
 		case errors.Is(err, io.EOF):
 			return root, nil
 		case err != nil:
-			return nil, problem.Errorf("%s; use YAML, with one `key: value` pair per line", strings.TrimPrefix(oneLine(err), "yaml: "))
+			return nil, problem.Errorf("%s; use YAML, with one `key: value` pair per line", strings.TrimPrefix(textform.OneLine(err.Error()), "yaml: "))
 		case root == nil || isNull(root):
 			root = document.Content[0]
 		case !isNull(document.Content[0]):
@@ -172,8 +172,6 @@ func parse(text []byte) (*yaml.Node, error) {
 		}
 	}
 }
-
-func oneLine(err error) string { return strings.Join(strings.Fields(err.Error()), " ") }
 
 func yamlKey(f reflect.StructField) string {
 	name, _, _ := strings.Cut(f.Tag.Get("yaml"), ",")

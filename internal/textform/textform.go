@@ -1,4 +1,4 @@
-// Package textform converts the text files that people save to UTF-8.
+// Package textform converts the text files that people save to UTF-8, and untrusted text to one line.
 //
 // A byte order mark decides the encoding. Without one, a text is UTF-8, unless it is invalid as UTF-8
 // and decodes cleanly as GB 18030, in which Chinese Excel saves files without a mark.
@@ -8,6 +8,7 @@ import (
 	"bytes"
 	"errors"
 	"regexp"
+	"strings"
 	"unicode/utf8"
 
 	"golang.org/x/text/encoding"
@@ -73,3 +74,6 @@ func isCleanGB18030(head []byte) bool {
 	n, _, _ := simplifiedchinese.GB18030.NewDecoder().Transform(text, head, false)
 	return !bytes.ContainsRune(text[:n], utf8.RuneError) && outsideLatinWord.Match(text[:n])
 }
+
+// OneLine collapses line breaks and spaces, so that untrusted text cannot imitate a program's output.
+func OneLine(text string) string { return strings.Join(strings.Fields(text), " ") }

@@ -7,6 +7,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/textform"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -82,10 +83,10 @@ func (e *Explainer) explainAnswerText(effect *Effect, sealed []byte) {
 		return
 	}
 	if content.Text != "" {
-		effect.addEffect("with the text: %s", oneLine(content.Text))
+		effect.addEffect("with the text: %s", textform.OneLine(content.Text))
 	}
 	for _, p := range content.Papers {
-		effect.addEffect("with the attachment %s", oneLine(p.Name))
+		effect.addEffect("with the attachment %s", textform.OneLine(p.Name))
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/textform"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
 )
@@ -153,7 +154,7 @@ const NotTried = "not tried"
 // a rule set. trialResult returns [NotTried] if the draft has no result for program.
 func (e *Explainer) trialResult(program *rules.Program) string {
 	if e.trial != nil && e.trial.Set == program.Hash().String() {
-		return oneLine(e.trial.Text)
+		return textform.OneLine(e.trial.Text)
 	}
 	return NotTried
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/sys/wallclock"
+	"github.com/risknet/risknet/internal/textform"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -55,7 +56,7 @@ func (e *Explainer) explainPolicy(ctx context.Context, effect *Effect, after *ri
 	effect.Does = append(effect.Does, PolicyChanges(before, after)...)
 	// In a trial of a policy, e.trial.Set holds the hash of that policy.
 	if effect.Trial = NotTried; e.trial != nil && e.trial.Set == PolicyHash(after).String() {
-		effect.Trial = oneLine(e.trial.Text)
+		effect.Trial = textform.OneLine(e.trial.Text)
 	}
 	if after.Version != before.Version+1 {
 		effect.Warnings = append(effect.Warnings, i18n.Textf("the network will reject this draft, because policy %d was activated after the draft was written; ask the author for a new draft", before.Version))

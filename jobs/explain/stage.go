@@ -7,6 +7,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/textform"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -42,7 +43,7 @@ func Stage(s *apiv1.StagedRules) Text {
 
 func institutionList(names []string) (list i18n.List) {
 	for _, name := range names {
-		list = append(list, oneLine(name))
+		list = append(list, textform.OneLine(name))
 	}
 	return list
 }

@@ -5,8 +5,6 @@
 package explain
 
 import (
-	"strings"
-
 	"github.com/risknet/risknet/internal/i18n"
 )
 
@@ -52,7 +50,3 @@ func joinClauses(clauses []Text) Text {
 	}
 	return text
 }
-
-// oneLine removes line breaks from untrusted text, so that no part of the text can be mistaken for a
-// separate line of this program's output.
-func oneLine(text string) string { return strings.Join(strings.Fields(text), " ") }

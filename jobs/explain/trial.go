@@ -5,6 +5,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/textform"
 )
 
 // Payments formats a payment count. c.Few is the number of institutions that withheld their counts
@@ -112,7 +113,9 @@ func Gaps(r *apiv1.Reach) (gaps []Text) {
 	return gaps
 }
 
-func missingReason(m *apiv1.Missing) Text { return i18n.Pair(oneLine(m.Why), oneLine(m.WhyZh)) }
+func missingReason(m *apiv1.Missing) Text {
+	return i18n.Pair(textform.OneLine(m.Why), textform.OneLine(m.WhyZh))
+}
 
 // PaymentOutcomes describes how many payments proved fraudulent and how many proved good.
 func PaymentOutcomes(t *apiv1.Tally) Text {

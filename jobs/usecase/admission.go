@@ -5,11 +5,11 @@ import (
 	"context"
 	"regexp"
 	"slices"
-	"strings"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/textform"
 	"github.com/risknet/risknet/jobs/joining"
 	"github.com/risknet/risknet/risk"
 )
@@ -39,8 +39,7 @@ func (r ApproveAdmission) Plan(ctx context.Context, hub *client.Client) (*Approv
 	if err != nil {
 		return nil, err
 	}
-	oneLine := strings.Join(strings.Fields(r.Vetted), " ")
-	vetted := cmp.Or(oneLine, approval.EarlierVetting())
+	vetted := cmp.Or(textform.OneLine(r.Vetted), approval.EarlierVetting())
 	if r.Request.Kind == joining.NewInstitution && vetted == "" {
 		return nil, problem.Usage.Errorf("vetted: required; %s", problem.Remedy(
 			"a new institution gets the token key and every listing, so describe how it was vetted with --vetted",

@@ -10,8 +10,8 @@ import (
 	"strconv"
 	"strings"
 
+	pretty "github.com/jedib0t/go-pretty/v6/text"
 	"github.com/xuri/excelize/v2"
-	"golang.org/x/text/width"
 
 	"github.com/risknet/risknet/risk/figures"
 )
@@ -153,16 +153,6 @@ func (w *writer) setNumber(sheet, cell, text string, style cellStyle) {
 	w.setStyle(sheet, cell, style)
 }
 
-// displayWidth returns the width of text in columns. A Chinese character counts as two.
-func displayWidth(text string) (n int) {
-	for _, r := range text {
-		if n++; width.LookupRune(r).Kind() == width.EastAsianWide || width.LookupRune(r).Kind() == width.EastAsianFullwidth {
-			n++
-		}
-	}
-	return n
-}
-
 // addTable adds a table on a new sheet named after it.
 func (w *writer) addTable(reportTitle string, t *figures.Table) {
 	sheet := t.Title
@@ -171,14 +161,14 @@ func (w *writer) addTable(reportTitle string, t *figures.Table) {
 	// The first t.Texts columns contain text, and the others contain numbers.
 	for column, head := range t.Head {
 		w.setText(sheet, cellName(column, headerRow), head, cellStyle{isBold: true, isShaded: true, alignRight: column >= t.Texts})
-		maxWidth := displayWidth(head)
+		maxWidth := pretty.StringWidth(head)
 		for row, cells := range t.Rows {
 			setCell := w.setNumber
 			if column < t.Texts {
 				setCell = w.setText
 			}
 			setCell(sheet, cellName(column, headerRow+1+row), cells[column], cellStyle{isBold: t.IsSum(row), isShaded: t.IsSum(row)})
-			maxWidth = max(maxWidth, displayWidth(cells[column]))
+			maxWidth = max(maxWidth, pretty.StringWidth(cells[column]))
 		}
 		w.recordErr(w.file.SetColWidth(sheet, columnName(column), columnName(column), min(float64(maxWidth)*boldFactor+2, maxColumnWidth)))
 	}
@@ -245,6 +235,6 @@ func (w *writer) addSummary(m *figures.Month, l figures.Language) {
 	paragraphs := slices.Concat([]string{s.Overview}, s.Rails, []string{s.Wallets, l.Explanation()})
 	for i, text := range slices.DeleteFunc(paragraphs, func(text string) bool { return text == "" }) {
 		w.setText(sheet, cellName(0, headerRow+i), text, cellStyle{wrapText: true})
-		w.recordErr(w.file.SetRowHeight(sheet, headerRow+i, float64(min((displayWidth(text)/textWidth+2)*lineHeight, maxRowHeight))))
+		w.recordErr(w.file.SetRowHeight(sheet, headerRow+i, float64(min((pretty.StringWidth(text)/textWidth+2)*lineHeight, maxRowHeight))))
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
+	"github.com/risknet/risknet/internal/textform"
 	"github.com/risknet/risknet/jobs/audit"
 	"github.com/risknet/risknet/jobs/ledgertext"
 	"github.com/risknet/risknet/risk"
@@ -75,7 +76,7 @@ func (p *entryPrinter) print(entry *audit.Line) error {
 	}
 	_, err := fmt.Fprintf(p.cmd.OutOrStdout(), "%8d  %s  %-14s %s%s%s\n", entry.Leaf,
 		entry.At.UTC().Format("2006-01-02 15:04:05.000Z07:00"), entry.Kind,
-		cli.OneLine(cli.Tr("%s", sentence)), resultSuffix(entry), reasonSuffix(entry))
+		textform.OneLine(cli.Tr("%s", sentence)), resultSuffix(entry), reasonSuffix(entry))
 	return err
 }
 
@@ -135,7 +136,7 @@ func resultSuffix(entry *audit.Line) string {
 
 // reasonSuffix returns the author's comment in parentheses, or "".
 func reasonSuffix(entry *audit.Line) string {
-	reason := cli.OneLine(entry.Why)
+	reason := textform.OneLine(entry.Why)
 	if entry.Sealed && reason == "" {
 		reason = cli.Tr("sealed")
 	} else if entry.Sealed {

@@ -20,6 +20,7 @@ import (
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/textform"
 	"github.com/risknet/risknet/jobs/audit"
 	"github.com/risknet/risknet/risk"
 )
@@ -388,10 +389,10 @@ func (c correspondenceJSON) print(w io.Writer) {
 			c.ID, c.From, c.To, c.messageNames())
 	case c.What == "hold":
 		cli.Printf(w, "%s  hold from %s to %s about %s: %s\n",
-			c.ID, c.From, c.To, cli.OneLine(strings.Join(c.Orders, ", ")), c.stateText())
+			c.ID, c.From, c.To, textform.OneLine(strings.Join(c.Orders, ", ")), c.stateText())
 	default:
 		cli.Printf(w, "%s  warning from %s to %s about %s: %s\n",
-			c.ID, c.From, c.To, cli.OneLine(strings.Join(c.Orders, ", ")), c.stateText())
+			c.ID, c.From, c.To, textform.OneLine(strings.Join(c.Orders, ", ")), c.stateText())
 	}
 	for _, institution := range c.NotAsked {
 		cli.Printf(w, "  ONLY ONE SIDE: no node of %s could be reached\n", institution)
@@ -401,7 +402,7 @@ func (c correspondenceJSON) print(w io.Writer) {
 		if m.What == partner.Ask || m.What == partner.Warn {
 			cli.Printf(w, "    why: %s\n", shared.ReasonText(m.Code, m.Note))
 		} else if m.Note != "" {
-			cli.Printf(w, "    note: %s\n", cli.OneLine(m.Note))
+			cli.Printf(w, "    note: %s\n", textform.OneLine(m.Note))
 		}
 	}
 }
@@ -431,20 +432,20 @@ func (m *partnerMessageJSON) description(currency string) string {
 		text += " " + partner.Amount(m.Amount, currency)
 	}
 	if m.Reason != "" {
-		text += " " + cli.OneLine(m.Reason)
+		text += " " + textform.OneLine(m.Reason)
 	}
 	if m.Until != "" {
 		text = cli.Tr("{audited message}%s until %s", text, m.Until)
 	}
 	if m.Ref != "" {
-		text = cli.Tr("{audited message}%s, reference %s", text, cli.OneLine(m.Ref))
+		text = cli.Tr("{audited message}%s, reference %s", text, textform.OneLine(m.Ref))
 	}
 	if m.What == partner.Confirmed {
 		text += fmt.Sprintf(" %d %s", m.Code, handlingResultName(m.Code))
 	}
 	if m.PaidBy != "" {
 		text = cli.Tr("%s; order total %s, paid by a customer of %s", text,
-			partner.Amount(m.OrderAmount, currency), cli.OneLine(m.PaidBy))
+			partner.Amount(m.OrderAmount, currency), textform.OneLine(m.PaidBy))
 	}
 	return text
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/wallclock"
+	"github.com/risknet/risknet/internal/textform"
 	"github.com/risknet/risknet/jobs/audit"
 	"github.com/risknet/risknet/risk"
 )
@@ -254,7 +255,7 @@ func noteUncheckedChanges(cmd *cobra.Command, before, now []audit.UncheckedNode)
 	}
 	for _, n := range now {
 		if !contains(before, n.Name) {
-			cli.Note(cmd, "could not check node %s of %s: %s", n.Name, n.Institution, cli.OneLine(cli.Tr("%v", n.Err)))
+			cli.Note(cmd, "could not check node %s of %s: %s", n.Name, n.Institution, textform.OneLine(cli.Tr("%v", n.Err)))
 		}
 	}
 	for _, n := range before {

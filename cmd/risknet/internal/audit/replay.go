@@ -18,6 +18,7 @@ import (
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/wallclock"
+	"github.com/risknet/risknet/internal/textform"
 	"github.com/risknet/risknet/jobs/audit"
 	"github.com/risknet/risknet/node"
 	"github.com/risknet/risknet/node/serving"
@@ -51,7 +52,7 @@ func (r *replayedJSON) print(w io.Writer) {
 		cli.Printf(w, "its rule %s was turned off\n", rule)
 	}
 	if r.StagedVersion != 0 {
-		cli.Printf(w, "at %s, rule set %d was active instead\n", cli.OneLine(strings.Join(r.StagedInstitutions, ", ")), r.StagedVersion)
+		cli.Printf(w, "at %s, rule set %d was active instead\n", textform.OneLine(strings.Join(r.StagedInstitutions, ", ")), r.StagedVersion)
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/textform"
 	"github.com/risknet/risknet/jobs/explain"
 )
 
@@ -47,10 +48,10 @@ func NewCommandEffectJSON(effect *explain.Effect) CommandEffectJSON {
 
 func (j *CommandEffectJSON) Print(w io.Writer) {
 	for i, line := range j.doesTexts {
-		fmt.Fprintf(w, "%s%s\n", strings.Repeat("  ", min(i, 1)+1), OneLine(Tr("%s", line)))
+		fmt.Fprintf(w, "%s%s\n", strings.Repeat("  ", min(i, 1)+1), textform.OneLine(Tr("%s", line)))
 	}
 	for _, warning := range j.warningTexts {
-		Printf(w, "    warning: %s\n", OneLine(Tr("%s", warning)))
+		Printf(w, "    warning: %s\n", textform.OneLine(Tr("%s", warning)))
 	}
 	if j.Trial != "" {
 		Printf(w, "    trial: %s\n", j.trialText)

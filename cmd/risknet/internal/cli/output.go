@@ -137,9 +137,6 @@ func Confirm(cmd *cobra.Command, yes bool, format string, args ...any) error {
 	return nil
 }
 
-// OneLine collapses untrusted text into one line, so that it cannot imitate this program's output.
-func OneLine(text string) string { return strings.Join(strings.Fields(text), " ") }
-
 // TimeText formats a time in Unix milliseconds. It returns "" for zero.
 func TimeText(millis int64) string { return apiv1.FormatMillis(millis) }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/textform"
 )
 
 func newComplaintTakeCommand() *cobra.Command {
@@ -67,7 +68,7 @@ func submitForwardedComplaints(cmd *cobra.Command, c *client.Client, signer *cli
 		if err := out.submitRequestContents(cmd, signer, request.Text); err != nil {
 			return err
 		}
-		cli.Note(cmd, "passed on by %s: %s", cli.OneLine(request.Institution),
+		cli.Note(cmd, "passed on by %s: %s", textform.OneLine(request.Institution),
 			i18n.Count(len(out.Complaints)-countBefore, "complaint"))
 		return nil
 	})

@@ -11,6 +11,7 @@ import (
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/textform"
 	"github.com/risknet/risknet/jobs/explain"
 )
 
@@ -149,7 +150,7 @@ func printAlert(cmd *cobra.Command, a *apiv1.Alert) {
 		printReleasedPayment(cmd, a)
 		return
 	}
-	payment := cli.OneLine(a.TransactionId)
+	payment := textform.OneLine(a.TransactionId)
 	if payment == "" {
 		payment = cli.Tr("a payment")
 	}
@@ -185,6 +186,6 @@ func printReleasedPayment(cmd *cobra.Command, alert *apiv1.Alert) {
 	reason := explain.ReleasedPayment(alert)
 	cli.Printf(cmd.OutOrStdout(), "%d  %s  can proceed  %s (checked %s, advice then: %s): advice now: %s; %s\n",
 		alert.Cursor, cli.TimeText(alert.AtMs),
-		cli.OneLine(alert.TransactionId), cli.TimeText(alert.CheckedAtMs),
-		cli.AdviceText(alert.AdviceThen), cli.AdviceText(alert.AdviceNow), cli.OneLine(cli.Tr("%s", reason)))
+		textform.OneLine(alert.TransactionId), cli.TimeText(alert.CheckedAtMs),
+		cli.AdviceText(alert.AdviceThen), cli.AdviceText(alert.AdviceNow), textform.OneLine(cli.Tr("%s", reason)))
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/textform"
 	"github.com/risknet/risknet/jobs/explain"
 	"github.com/risknet/risknet/rules"
 )
@@ -170,7 +171,7 @@ func factsByName(f *apiv1.Facts) map[string]any {
 func printDecision(w io.Writer, d *apiv1.Decision, conditions map[string]string) {
 	out := newDecisionJSON(d)
 	fmt.Fprintf(w, "%s  %s  %s\n", cli.AdviceText(out.Answer.Advice), cli.LocalTime(d.AtMs),
-		cmp.Or(cli.OneLine(out.Payment.TransactionID), cli.Tr("(no transaction id)")))
+		cmp.Or(textform.OneLine(out.Payment.TransactionID), cli.Tr("(no transaction id)")))
 	if d.OnlyFinding {
 		fmt.Fprintln(w, cli.Tr("No decision is stored for this payment. It is known only from its finding."))
 		printDecisionOutcomes(w, d)
@@ -217,7 +218,7 @@ func printDecisionOutcomes(w io.Writer, d *apiv1.Decision) {
 	}
 	for _, o := range d.Outcomes {
 		fmt.Fprintf(w, "%s: %s  %s  %s\n", cli.Tr("outcome"),
-			cli.TermFromTable(paymentOutcomeTerms, o.Result), cli.LocalTime(o.AtMs), cli.OneLine(o.Note))
+			cli.TermFromTable(paymentOutcomeTerms, o.Result), cli.LocalTime(o.AtMs), textform.OneLine(o.Note))
 	}
 }
 
@@ -236,7 +237,7 @@ func queryText(d *apiv1.Decision) (parts []string) {
 		{cli.Tr("{payment}phase"), p.GetPhase()},
 	} {
 		if field.value != "" {
-			parts = append(parts, field.label+" "+cli.OneLine(field.value))
+			parts = append(parts, field.label+" "+textform.OneLine(field.value))
 		}
 	}
 	for _, s := range d.Subjects {
@@ -255,9 +256,9 @@ func printRules(w io.Writer, answer apiv1.Answer, conditions map[string]string) 
 		case i > 0 && answer.Reasons[i-1].Rule == r.Rule: // a rule has a reason for each of its duties
 		case text == "" || slices.Contains(answer.BrakedRules, r.Rule):
 		case r.IsOwn:
-			cli.Printf(w, "rule %s of own rule set %s: %s\n", r.Rule, answer.OwnRules, cli.OneLine(text))
+			cli.Printf(w, "rule %s of own rule set %s: %s\n", r.Rule, answer.OwnRules, textform.OneLine(text))
 		default:
-			cli.Printf(w, "rule %s of rule set %d: %s\n", r.Rule, answer.RulesVersion, cli.OneLine(text))
+			cli.Printf(w, "rule %s of rule set %d: %s\n", r.Rule, answer.RulesVersion, textform.OneLine(text))
 		}
 	}
 }
@@ -396,7 +397,7 @@ func printDecisions(w io.Writer, decisions []*apiv1.Decision) {
 		rows = append(rows, table.Row{
 			cli.LocalTime(d.AtMs),
 			cli.AdviceText(d.Answer.GetAdvice()),
-			cli.OneLine(d.Payment.GetTransactionId()),
+			textform.OneLine(d.Payment.GetTransactionId()),
 			amount,
 			phase,
 			strings.Join(reasons, " "),

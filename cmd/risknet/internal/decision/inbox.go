@@ -18,6 +18,7 @@ import (
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/textform"
 	"github.com/risknet/risknet/jobs/explain"
 	"github.com/risknet/risknet/jobs/usecase"
 	"github.com/risknet/risknet/risk"
@@ -183,11 +184,11 @@ func (j inboxJSON) print(w io.Writer) {
 	var parts []string
 	for _, part := range []string{cli.GlossedKind(j.Kind), j.Value} {
 		if part != "" {
-			parts = append(parts, cli.OneLine(part))
+			parts = append(parts, textform.OneLine(part))
 		}
 	}
 	if len(j.Merchants) > 0 {
-		parts = append(parts, cli.Tr("your merchant %s", cli.OneLine(strings.Join(j.Merchants, " "))))
+		parts = append(parts, cli.Tr("your merchant %s", textform.OneLine(strings.Join(j.Merchants, " "))))
 	}
 	if j.Listing != "" {
 		parts = append(parts, cli.Tr("{inbox}listing %s", j.Listing))
@@ -196,7 +197,7 @@ func (j inboxJSON) print(w io.Writer) {
 		parts = append(parts, cli.Tr("checks advise %s", cli.GlossedAction(j.Advice)))
 	}
 	if j.Product != "" {
-		parts = append(parts, cli.Tr("{inbox}%s for acquirer %s", cli.OneLine(j.Product), cli.OneLine(j.Acquirer)))
+		parts = append(parts, cli.Tr("{inbox}%s for acquirer %s", textform.OneLine(j.Product), textform.OneLine(j.Acquirer)))
 	}
 	if j.Partner != "" && j.What != "partner_suspended" && j.What != "partner_exited" { // j.texts already mentions the partner
 		parts = append(parts, j.partnerText())
@@ -208,7 +209,7 @@ func (j inboxJSON) print(w io.Writer) {
 		parts = append(parts, cli.Tr("%s", i18n.Count(int(j.Payments), "payment")))
 	}
 	if j.What == "payments_passed" && j.Value == "" && len(j.Listings) > 0 && j.TransactionID != "" { // an example helps to identify the payee
-		parts = append(parts, cli.Tr("{inbox}such as %s", cli.OneLine(j.TransactionID)))
+		parts = append(parts, cli.Tr("{inbox}such as %s", textform.OneLine(j.TransactionID)))
 	}
 	if j.RulesVersion > 0 {
 		parts = append(parts, cli.Tr("{inbox}rule set %d", j.RulesVersion))
@@ -234,7 +235,7 @@ func (j inboxJSON) print(w io.Writer) {
 	if j.Undo != "" {
 		parts = append(parts, cli.Tr("{inbox}to undo: %s", j.Undo))
 	}
-	state := strings.TrimSpace(cli.GlossedEntryStates.InLocale(j.State) + " " + cli.OneLine(j.By) + " " +
+	state := strings.TrimSpace(cli.GlossedEntryStates.InLocale(j.State) + " " + textform.OneLine(j.By) + " " +
 		cli.GlossedFeedback.InLocale(j.Result))
 	fmt.Fprintf(w, "%s  %-18s %s  [%s]  %s\n", j.At, shared.InboxHeading(j.What),
 		strings.Join(parts, cli.Tr("{inbox}, ")), state, j.ID)
@@ -244,15 +245,15 @@ func (j inboxJSON) print(w io.Writer) {
 func (j inboxJSON) partnerText() string {
 	switch {
 	case j.What == "partner_resumed":
-		return cli.Tr("%s is no longer suspended", cli.OneLine(j.Partner))
+		return cli.Tr("%s is no longer suspended", textform.OneLine(j.Partner))
 	case j.What == "holds_not_theirs":
 		return cli.Tr("%s has requested holds on %s not paid by its own customers", j.Partner, i18n.Count(int(j.Count), "order"))
 	case j.Warning != "" && j.Count > 1:
-		return cli.Tr("%s, order %s and %d more", j.Partner, cli.OneLine(j.Order), j.Count-1)
+		return cli.Tr("%s, order %s and %d more", j.Partner, textform.OneLine(j.Order), j.Count-1)
 	case j.Warning != "":
-		return cli.Tr("%s, order %s", j.Partner, cli.OneLine(j.Order))
+		return cli.Tr("%s, order %s", j.Partner, textform.OneLine(j.Order))
 	}
-	text := cli.Tr("%s, order %s, %s", j.Partner, cli.OneLine(j.Order), partner.Amount(j.Amount, j.Currency))
+	text := cli.Tr("%s, order %s, %s", j.Partner, textform.OneLine(j.Order), partner.Amount(j.Amount, j.Currency))
 	if j.Group != "" {
 		text = cli.Tr("{pair}%s, %s", j.Partner, partner.Amount(j.Amount, j.Currency))
 	}

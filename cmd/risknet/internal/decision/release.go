@@ -12,6 +12,7 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/textform"
 	"github.com/risknet/risknet/jobs/usecase"
 )
 
@@ -47,7 +48,7 @@ func printReleaseSteps(w io.Writer, cmd *cobra.Command, c *client.Client, d *api
 }
 
 func (s *releaseSteps) add(comment string) {
-	if line := "# " + cli.OneLine(comment); !slices.Contains(s.comments, line) {
+	if line := "# " + textform.OneLine(comment); !slices.Contains(s.comments, line) {
 		s.comments = append(s.comments, line)
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/wallclock"
+	"github.com/risknet/risknet/internal/textform"
 	"github.com/risknet/risknet/jobs/explain"
 	"github.com/risknet/risknet/jobs/fields"
 	"github.com/risknet/risknet/jobs/usecase"
@@ -298,7 +299,7 @@ func withGroupWithdrawal(cmd *cobra.Command) *cobra.Command {
 				withdrawable = append(withdrawable, h)
 			} else if h.EndedAtMs == 0 && !h.Received && !h.Withdrawn {
 				cli.Note(cmd, "order %s remains on hold, because the police or a court requested the hold; to withdraw that request too, run: risknet hold withdraw %s",
-					cli.OneLine(h.Order), h.Id)
+					textform.OneLine(h.Order), h.Id)
 			}
 		}
 		if len(withdrawable) == 0 {
@@ -313,7 +314,7 @@ func withGroupWithdrawal(cmd *cobra.Command) *cobra.Command {
 			var err error
 			withdrawable[i], err = actOnHold(cmd, c, usecase.HoldAct{Hold: h, Act: partner.Withdraw})
 			if err != nil {
-				return problem.Errorf("order %s: %w; run the command again for the other orders", cli.OneLine(h.Order), err)
+				return problem.Errorf("order %s: %w; run the command again for the other orders", textform.OneLine(h.Order), err)
 			}
 		}
 		return cli.Emit(cmd, fields.Hold.Objects(withdrawable), func(w io.Writer) {

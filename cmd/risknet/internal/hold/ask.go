@@ -20,6 +20,7 @@ import (
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/wallclock"
+	"github.com/risknet/risknet/internal/textform"
 	"github.com/risknet/risknet/jobs/fields"
 	"github.com/risknet/risknet/jobs/usecase"
 )
@@ -371,7 +372,7 @@ func undeliveredHoldsText(undelivered []*apiv1.Hold) i18n.Text {
 	if reason == "" {
 		reason = cli.Tr("%s has not received the request", undelivered[0].Partner)
 	}
-	return i18n.Textf("%s not delivered yet; your node will keep retrying: %s", cli.FormatCount(len(undelivered)), cli.OneLine(reason))
+	return i18n.Textf("%s not delivered yet; your node will keep retrying: %s", cli.FormatCount(len(undelivered)), textform.OneLine(reason))
 }
 
 // addFormFlags adds a flag for each form field whose FlagUsage is set. If names is not empty, it

@@ -20,6 +20,7 @@ import (
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/textform"
 	"github.com/risknet/risknet/jobs/fields"
 	"github.com/risknet/risknet/jobs/ordertable"
 	"github.com/risknet/risknet/jobs/usecase"
@@ -309,7 +310,7 @@ func (line *holdLine) firstDifference(h *apiv1.Hold) (field string, request i18n
 	case reference != h.Reference && h.Reference == "":
 		return "reference", i18n.Textf("%s was asked to hold %s of order %s without a reference", h.Partner, amount, h.Order)
 	case reference != h.Reference:
-		return "reference", i18n.Textf("%s was asked to hold %s of order %s with reference %s", h.Partner, amount, h.Order, cli.OneLine(h.Reference))
+		return "reference", i18n.Textf("%s was asked to hold %s of order %s with reference %s", h.Partner, amount, h.Order, textform.OneLine(h.Reference))
 	case line.request.UntilMs != h.WantedUntilMs:
 		return "until", i18n.Textf("%s was asked to hold %s of order %s until %s", h.Partner, amount, h.Order, cli.LocalTime(h.WantedUntilMs))
 	case cmp.Or(line.request.Hours, partner.MaxHoldHours) != h.Hours && reference == "":

@@ -18,6 +18,7 @@ import (
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/wallclock"
+	"github.com/risknet/risknet/internal/textform"
 	"github.com/risknet/risknet/jobs/fields"
 	"github.com/risknet/risknet/risk"
 )
@@ -241,7 +242,7 @@ func printPaidOrders(w io.Writer, orders []paidOrderJSON) {
 		}
 		sums[order.Currency] += order.minor
 		rows = append(rows, table.Row{
-			cli.OneLine(order.Order),
+			textform.OneLine(order.Order),
 			cli.LocalTime(order.paidAt),
 			partner.Amount(order.minor, order.Currency),
 			outcome,

@@ -19,6 +19,7 @@ import (
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/wallclock"
+	"github.com/risknet/risknet/internal/textform"
 	"github.com/risknet/risknet/jobs/explain"
 	"github.com/risknet/risknet/jobs/fields"
 	"github.com/risknet/risknet/jobs/usecase"
@@ -95,15 +96,15 @@ func escrowStateText(v *apiv1.Escrow) string {
 			cli.LocalTime(v.SuspendedUntilMs))
 	}
 	return cli.Tr("%s; manual decision due by %s",
-		cli.GlossedEscrowStates.Text(cli.OneLine(v.State)), cli.LocalTime(v.DecideByMs))
+		cli.GlossedEscrowStates.Text(textform.OneLine(v.State)), cli.LocalTime(v.DecideByMs))
 }
 
 func printEscrow(w io.Writer, v *apiv1.Escrow) {
 	cli.Printf(w, "%s  escrow since %s\n  %s\n", v.Id, cli.LocalTime(v.StartedAtMs), escrowStateText(v))
 	if v.Words != "" {
-		cli.Printf(w, "{escrow}  decision: %s\n", cli.OneLine(v.Words))
+		cli.Printf(w, "{escrow}  decision: %s\n", textform.OneLine(v.Words))
 	}
-	cli.Printf(w, "  why: %s; clause: %s\n", shared.ReasonText(v.Code, ""), cli.OneLine(v.Clause))
+	cli.Printf(w, "  why: %s; clause: %s\n", shared.ReasonText(v.Code, ""), textform.OneLine(v.Clause))
 	if v.ExpiresAtMs != 0 && v.ExpiresAtMs <= v.DecideByMs {
 		cli.Printf(w, "  the merchant's listings expire earlier, at %s; unless they are renewed, the withheld funds go to the merchant 72 hours later\n",
 			cli.LocalTime(v.ExpiresAtMs))

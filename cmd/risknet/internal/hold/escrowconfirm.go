@@ -13,6 +13,7 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/textform"
 	"github.com/risknet/risknet/jobs/fields"
 )
 
@@ -43,7 +44,7 @@ the orders of other institutions' customers. Your node does not store the respon
 				return err
 			}
 			return cli.Emit(cmd, fields.CustomerOrder.Objects(list), func(w io.Writer) {
-				printEscrowOrders(w, list, cli.Tr("your customers have no open orders in escrow at %s", cli.OneLine(*acquirer)))
+				printEscrowOrders(w, list, cli.Tr("your customers have no open orders in escrow at %s", textform.OneLine(*acquirer)))
 			})
 		})
 	}
@@ -114,8 +115,8 @@ func emitConfirmations(cmd *cobra.Command, confirmations []*apiv1.DeliveryConfir
 		var rows []table.Row
 		for _, d := range confirmations {
 			rows = append(rows, table.Row{
-				cli.OneLine(d.Partner),
-				cli.OneLine(d.Order),
+				textform.OneLine(d.Partner),
+				textform.OneLine(d.Order),
 				cli.Tr("%s", fields.ConfirmationStates.Text(d.State)),
 			})
 		}

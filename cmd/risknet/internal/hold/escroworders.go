@@ -16,6 +16,7 @@ import (
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/textform"
 	"github.com/risknet/risknet/jobs/fields"
 )
 
@@ -40,7 +41,7 @@ func escrowOrderText(o *apiv1.EscrowOrder) string {
 	if o.Excess > 0 {
 		clauses = append(clauses, cli.Tr("WARNING: %s may have been transferred twice", partner.Amount(o.Excess, o.Currency)))
 	}
-	return cli.OneLine(strings.Join(clauses, cli.Tr("; ")))
+	return textform.OneLine(strings.Join(clauses, cli.Tr("; ")))
 }
 
 func escrowOrderStateText(o *apiv1.EscrowOrder) string {
@@ -66,9 +67,9 @@ func printEscrowOrders(w io.Writer, orders []*apiv1.EscrowOrder, emptyMessage st
 	var rows []table.Row
 	for _, o := range orders {
 		rows = append(rows, table.Row{
-			cli.OneLine(o.Order),
-			cli.OneLine(o.PaidBy),
-			cli.OneLine(partner.Amount(o.Amount, o.Currency)),
+			textform.OneLine(o.Order),
+			textform.OneLine(o.PaidBy),
+			textform.OneLine(partner.Amount(o.Amount, o.Currency)),
 			escrowOrderText(o),
 		})
 	}
@@ -156,7 +157,7 @@ func followEscrowOrders(cmd *cobra.Command, c *client.Client, in *apiv1.ListEscr
 }
 
 func printEscrowOrder(w io.Writer, o *apiv1.EscrowOrder) {
-	fmt.Fprintf(w, "%s  %s  %s\n", cli.OneLine(o.Order), partner.Amount(o.Amount, o.Currency), escrowOrderText(o))
+	fmt.Fprintf(w, "%s  %s  %s\n", textform.OneLine(o.Order), partner.Amount(o.Amount, o.Currency), escrowOrderText(o))
 }
 
 // setUpEscrowOrdersCommand sets up cmd to apply the change in req to the purchase orders given as

@@ -21,6 +21,7 @@ import (
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/textform"
 	"github.com/risknet/risknet/jobs/fields"
 )
 
@@ -52,7 +53,7 @@ func direction(received bool) string {
 // and in the answer.
 func printHold(w io.Writer, h *apiv1.Hold) {
 	amount := partner.Amount(h.Amount, h.Currency)
-	order := cli.OneLine(h.Order)
+	order := textform.OneLine(h.Order)
 	if h.Received {
 		cli.Printf(w, "%s  %s asks you to hold %s of order %s\n", h.Id, h.Partner, amount, order)
 	} else {
@@ -61,13 +62,13 @@ func printHold(w io.Writer, h *apiv1.Hold) {
 	fmt.Fprintf(w, "  %s\n", holdText(h))
 	cli.Printf(w, "{hold}  why: %s\n", shared.ReasonText(h.Code, h.Words))
 	if h.Reference != "" {
-		cli.Printf(w, "  reference %s, until %s\n", cli.OneLine(h.Reference), localTimeIfSet(h.WantedUntilMs))
+		cli.Printf(w, "  reference %s, until %s\n", textform.OneLine(h.Reference), localTimeIfSet(h.WantedUntilMs))
 	}
 	if h.Group != "" {
 		cli.Printf(w, "  requested together with other orders of the merchant, in group %s\n", h.Group)
 	}
 	if h.AnswerWords != "" {
-		cli.Printf(w, "  response: %s\n", cli.OneLine(h.AnswerWords))
+		cli.Printf(w, "  response: %s\n", textform.OneLine(h.AnswerWords))
 	}
 }
 
@@ -126,10 +127,10 @@ func nextStepText(h *apiv1.Hold) string {
 	case h.ToDo == partner.ToLookUpOrder:
 		return cli.Tr("approve or refuse it")
 	case h.ToDo == partner.ToHold:
-		return cli.Tr("approved by %s: hold the funds, then confirm with risknet hold place", cli.OneLine(h.AllowedBy))
+		return cli.Tr("approved by %s: hold the funds, then confirm with risknet hold place", textform.OneLine(h.AllowedBy))
 	case h.ToDo == partner.ToExtend:
 		return cli.Tr("approved by %s until %s: keep holding the funds, then confirm with risknet hold place",
-			cli.OneLine(h.AllowedBy), localTimeIfSet(h.WantedUntilMs))
+			textform.OneLine(h.AllowedBy), localTimeIfSet(h.WantedUntilMs))
 	case h.ToDo == partner.ToRelease:
 		return cli.Tr("%s no longer needs the hold: release the funds, then confirm with risknet hold release", h.Partner)
 	case h.EndedAtMs != 0:
@@ -309,7 +310,7 @@ func printHolds(w io.Writer, holds []*apiv1.Hold, onlyOpenTasks bool) {
 			h.Id,
 			holdDirectionText(h),
 			h.Partner,
-			cli.OneLine(h.Order),
+			textform.OneLine(h.Order),
 			partner.Amount(h.Amount, h.Currency),
 			holdText(h),
 		})
@@ -391,7 +392,7 @@ func holdStateName(h *apiv1.Hold) i18n.Text {
 
 // holdDelayText returns the reason why a hold's last message is undelivered, in the user's language.
 func holdDelayText(h *apiv1.Hold) string {
-	return cli.OneLine(cli.InLocale(h.Waits, h.WaitsInChinese))
+	return textform.OneLine(cli.InLocale(h.Waits, h.WaitsInChinese))
 }
 
 // holdFieldNames has the fields in which two hold requests can differ.

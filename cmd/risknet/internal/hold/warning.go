@@ -17,6 +17,7 @@ import (
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/textform"
 	"github.com/risknet/risknet/jobs/fields"
 	"github.com/risknet/risknet/risk"
 )
@@ -56,12 +57,12 @@ func warningEndText(w *apiv1.OrderWarning) string {
 func printWarning(out io.Writer, w *apiv1.OrderWarning) {
 	fmt.Fprintf(out, "%s  %s %s  %s\n", w.Id, cli.WarningDirections.Translate(direction(w.Received)),
 		w.Partner, warningEndText(w))
-	cli.Printf(out, "  orders %s\n  why: %s\n", cli.OneLine(strings.Join(w.Orders, ", ")), warningReasonText(w))
+	cli.Printf(out, "  orders %s\n  why: %s\n", textform.OneLine(strings.Join(w.Orders, ", ")), warningReasonText(w))
 	if w.AnswerWords != "" {
-		cli.Printf(out, "  response: %s\n", cli.OneLine(w.AnswerWords))
+		cli.Printf(out, "  response: %s\n", textform.OneLine(w.AnswerWords))
 	}
 	if w.Waits != "" { // Waits says why delivery is delayed
-		cli.Printf(out, "  not delivered yet: %s\n", cli.OneLine(w.Waits))
+		cli.Printf(out, "  not delivered yet: %s\n", textform.OneLine(w.Waits))
 	}
 }
 
@@ -194,7 +195,7 @@ func printWarnings(w io.Writer, warnings []*apiv1.OrderWarning) {
 			warning.Id,
 			cli.WarningDirections.Translate(direction(warning.Received)),
 			warning.Partner,
-			cli.OneLine(strings.Join(warning.Orders, ", ")),
+			textform.OneLine(strings.Join(warning.Orders, ", ")),
 			warningStateText(warning),
 		})
 	}
@@ -293,5 +294,5 @@ func warningReasonText(w *apiv1.OrderWarning) string {
 	if w.Words == "" {
 		return text
 	}
-	return cli.Tr("{warning}%s: %s", text, cli.OneLine(w.Words))
+	return cli.Tr("{warning}%s: %s", text, textform.OneLine(w.Words))
 }

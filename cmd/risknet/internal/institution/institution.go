@@ -18,6 +18,7 @@ import (
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/access/keyfile"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/textform"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -247,12 +248,12 @@ JSON: [{"reporter","name","role","stage"}]. "name" is empty if the name is not k
 				})
 				if !isKnown { // the institution's admission may still await signatures
 					cli.Note(cmd, "institution %s (%s, according to the file) is not in the ledger yet",
-						nameEntry.Reporter, cli.OneLine(nameEntry.Name))
+						nameEntry.Reporter, textform.OneLine(nameEntry.Name))
 					continue
 				}
 				if !slices.ContainsFunc(institutions, nameEntry.Matches) {
 					return problem.Errorf("openings: %s says that %s is %q, but that name does not match its hash in the ledger; ask the hub",
-						file, nameEntry.Reporter, cli.OneLine(nameEntry.Name))
+						file, nameEntry.Reporter, textform.OneLine(nameEntry.Name))
 				}
 			}
 			return nil

@@ -16,6 +16,7 @@ import (
 	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/wallclock"
+	"github.com/risknet/risknet/internal/textform"
 	"github.com/risknet/risknet/jobs/usecase"
 	"github.com/risknet/risknet/risk"
 )
@@ -178,11 +179,11 @@ func (out *permitsJSON) print(w io.Writer) {
 	}
 	for _, item := range out.Waiting {
 		if item.Error != "" {
-			cli.Printf(w, "waiting: unreadable request from %s: %s\n", cli.OneLine(item.From), item.Error)
+			cli.Printf(w, "waiting: unreadable request from %s: %s\n", textform.OneLine(item.From), item.Error)
 			continue
 		}
 		cli.Printf(w, "waiting: %s requested %s for acquirer %s (%s)\n",
-			cli.OneLine(item.From), item.Product, item.Acquirer, item.At)
+			textform.OneLine(item.From), item.Product, item.Acquirer, item.At)
 	}
 }
 

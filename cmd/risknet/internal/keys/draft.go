@@ -15,6 +15,7 @@ import (
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/durable"
+	"github.com/risknet/risknet/internal/textform"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -127,7 +128,7 @@ JSON: [{"file","does","comment","signed_by","to_sign","ends_at"}].`,
 						text,
 						strings.Join(row.MissingSigners, ", "),
 						row.EndsAt,
-						cli.OneLine(row.Comment),
+						textform.OneLine(row.Comment),
 					})
 				}
 				return cli.Emit(cmd, out, func(w io.Writer) {

@@ -20,6 +20,7 @@ import (
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/wallclock"
+	"github.com/risknet/risknet/internal/textform"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -294,7 +295,7 @@ func newKeyListCommand() *cobra.Command {
 				id, _ := risk.ParseID(k.Id) // an invalid id has no name
 				row := keyJSON{k.Id, keyState(k), fmt.Sprintf("%x", k.Public), cli.TimeText(k.FromMs), cli.TimeText(k.RetiredAtMs), names[id]}
 				out = append(out, row)
-				lines = append(lines, table.Row{row.ID, cli.SigningKeyStates.Label(row.State), row.From, row.RetiredAt, cli.OneLine(row.Name)})
+				lines = append(lines, table.Row{row.ID, cli.SigningKeyStates.Label(row.State), row.From, row.RetiredAt, textform.OneLine(row.Name)})
 			}
 			return cli.Emit(cmd, out, func(w io.Writer) {
 				cli.PrintTable(w, append(cli.Columns("id", "state"), cli.Tr("{key}from"), cli.Tr("{key}retired"), cli.Tr("{key}name")), lines)

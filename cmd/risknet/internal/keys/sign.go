@@ -12,6 +12,7 @@ import (
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/textform"
 	"github.com/risknet/risknet/jobs/usecase"
 	"github.com/risknet/risknet/risk"
 )
@@ -221,7 +222,7 @@ func (d *draftJSON) print(w io.Writer) {
 		effect.Print(w)
 	}
 	if d.Comment != "" {
-		cli.Printf(w, "author's comment (not signed): %q\n", cli.OneLine(d.Comment))
+		cli.Printf(w, "author's comment (not signed): %q\n", textform.OneLine(d.Comment))
 	}
 	cli.Printf(w, "signed by key %s\n", strings.Join(d.SignedBy, ", "))
 	if len(d.ToSign) > 0 {

@@ -13,6 +13,7 @@ import (
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/textform"
 	"github.com/risknet/risknet/jobs/usecase"
 )
 
@@ -49,7 +50,7 @@ func (o *liftOptions) confirmRemovals(cmd *cobra.Command, plan *usecase.LiftPlan
 		if len(skipped.Listings) > 0 {
 			reason = i18n.Textf("%s; to lift a listing anyway, pass its id: %s", reason, strings.Join(skipped.Listings, ", "))
 		}
-		cli.Note(cmd, "skipped line %d (%s): %s", skipped.Line, cli.OneLine(skipped.Subject), reason)
+		cli.Note(cmd, "skipped line %d (%s): %s", skipped.Line, textform.OneLine(skipped.Subject), reason)
 	}
 	if len(plan.Listings) == 0 {
 		return problem.Errorf("file: nothing was lifted, because every record was skipped; see the reasons above")

@@ -12,6 +12,7 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
+	"github.com/risknet/risknet/internal/textform"
 )
 
 func NewLinkCommand() *cobra.Command {
@@ -33,7 +34,7 @@ one of: asked, no, yes, entered, refused, ended.`
 func emitLinks(cmd *cobra.Command, rows []*shared.LinkJSON) error {
 	return cli.Emit(cmd, rows, func(w io.Writer) {
 		for _, row := range rows {
-			fmt.Fprintf(w, "%s  %-7s  %s\n", cli.OneLine(row.ID), cli.OneLine(row.State), row.Text())
+			fmt.Fprintf(w, "%s  %-7s  %s\n", textform.OneLine(row.ID), textform.OneLine(row.State), row.Text())
 		}
 		if len(rows) == 0 {
 			fmt.Fprintln(w, cli.Tr("no links are waiting for a decision"))

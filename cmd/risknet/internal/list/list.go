@@ -21,6 +21,7 @@ import (
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/wallclock"
+	"github.com/risknet/risknet/internal/textform"
 	"github.com/risknet/risknet/jobs/audit"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/risk/token"
@@ -161,7 +162,7 @@ func printListings(w io.Writer, kind risk.Kind, value string, out listGetOutputJ
 	}
 	for _, l := range slices.Concat(out.Listings, out.Around) {
 		if l.Why != "" {
-			cli.Printf(w, "%s is %s: %s\n", l.ID, cli.ListingStateNames.PlainLabel(l.State), cli.OneLine(l.Why))
+			cli.Printf(w, "%s is %s: %s\n", l.ID, cli.ListingStateNames.PlainLabel(l.State), textform.OneLine(l.Why))
 		}
 		if l.EndedAt != "" {
 			cli.Printf(w, "%s ended at %s\n", l.ID, l.EndedAt)

@@ -15,6 +15,7 @@ import (
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/wallclock"
+	"github.com/risknet/risknet/internal/textform"
 	"github.com/risknet/risknet/jobs/usecase"
 	"github.com/risknet/risknet/risk"
 )
@@ -267,7 +268,7 @@ func removeOverridesOfClosedEpochs(cmd *cobra.Command, yes bool) error {
 		}
 		for _, o := range ended {
 			cli.Note(cmd, "no longer in effect: %s %x (advice %s, expiry %s): %s",
-				o.Kind, o.Tokens[0].Token, o.Advice, cli.TimeText(o.ExpiresAtMs), cli.OneLine(o.Comment))
+				o.Kind, o.Tokens[0].Token, o.Advice, cli.TimeText(o.ExpiresAtMs), textform.OneLine(o.Comment))
 		}
 		if len(ended) > 0 {
 			err := cli.Confirm(cmd, yes, "Remove %s? Exceptions that you have not added again will be lost.",

@@ -13,6 +13,7 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/textform"
 	"github.com/risknet/risknet/jobs/usecase"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/risk/listname"
@@ -91,7 +92,7 @@ func syncCommand(list *apiv1.OwnList) string {
 }
 
 func (e *ownEntryJSON) print(w io.Writer) {
-	cli.Printf(w, "%s\n  %s\n", cli.OneLine(e.description), cli.OneLine(e.removal))
+	cli.Printf(w, "%s\n  %s\n", textform.OneLine(e.description), textform.OneLine(e.removal))
 }
 
 // noteOwnEntries names the entries that still cover an identifier after a change, apart from the given import.

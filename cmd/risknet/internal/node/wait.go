@@ -13,6 +13,7 @@ import (
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/textform"
 )
 
 func newClusterWaitCommand() *cobra.Command {
@@ -64,7 +65,7 @@ func waitForNodes(ctx context.Context, cmd *cobra.Command, c *client.Client, nam
 			return nil, problem.Errorf("timeout: %s; check risknet cluster status and the logs of the affected nodes",
 				i18n.Textf("%s", unmet))
 		case <-noteTimes:
-			if note := cli.OneLine(cli.Tr("still waiting: %s", unmet)); note != lastNote {
+			if note := textform.OneLine(cli.Tr("still waiting: %s", unmet)); note != lastNote {
 				cli.Note(cmd, "%s", note)
 				lastNote = note
 			}

@@ -159,7 +159,7 @@ func translateParagraphs(text string, translate func(string) string) string {
 		if fixedLayout.MatchString(paragraph) {
 			paragraphs[i] = translate(paragraph)
 		} else {
-			paragraphs[i] = i18n.Wrap(translate(strings.ReplaceAll(paragraph, "\n", " ")), helpColumns)
+			paragraphs[i] = wrapChinese(translate(strings.ReplaceAll(paragraph, "\n", " ")), helpColumns)
 		}
 	}
 	return strings.Join(paragraphs, "\n\n")

@@ -10,8 +10,6 @@ import (
 	"github.com/jedib0t/go-pretty/v6/text"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
-
-	"github.com/risknet/risknet/internal/i18n"
 )
 
 // wantsShortHelp reports whether the user typed -h, or risknet alone. --help and the command "help" stay
@@ -105,6 +103,6 @@ func printNames(w io.Writer, title string, names []string) {
 // helpEntry returns a label with its description, which is wrapped in a column of its own.
 func helpEntry(label, description string) string {
 	indent := text.StringWidth(label)
-	wrapped := i18n.Wrap(strings.ReplaceAll(description, "\n", " "), helpColumns-indent)
+	wrapped := wrapChinese(strings.ReplaceAll(description, "\n", " "), helpColumns-indent)
 	return label + strings.ReplaceAll(wrapped, "\n", "\n"+strings.Repeat(" ", indent)) + "\n"
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/textform"
 	"github.com/risknet/risknet/jobs/explain"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
@@ -148,7 +149,7 @@ func (q *hubQuestionJSON) questionText(cache *ruleSetCache) string {
 		return cli.Tr("trial of %s on payments since %s", q.Hash[:12], q.From)
 	}
 	text := cli.Tr("trial of %s (%s) on payments since %s",
-		cli.OneLine(strconv.Quote(set.Name)), i18n.Count(len(set.Rules), "rule"), q.From)
+		textform.OneLine(strconv.Quote(set.Name)), i18n.Count(len(set.Rules), "rule"), q.From)
 	if oldSet := cache.get(q.Trial.InForce); oldSet != nil {
 		text += describeAddedOrChangedRules(oldSet, set)
 	}
@@ -173,7 +174,7 @@ func describeAddedOrChangedRules(oldSet, set *rules.Set) (text string) {
 		if count > maxNewRules {
 			continue
 		}
-		condition := []rune(cli.OneLine(r.When))
+		condition := []rune(textform.OneLine(r.When))
 		if len(condition) > maxConditionLength {
 			condition = append(condition[:maxConditionLength], '…')
 		}

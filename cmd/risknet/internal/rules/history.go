@@ -12,6 +12,7 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
+	"github.com/risknet/risknet/internal/textform"
 	"github.com/risknet/risknet/jobs/explain"
 	"github.com/risknet/risknet/jobs/ledgertext"
 )
@@ -118,7 +119,7 @@ func printHistory(w io.Writer, history []historyJSON, staged *apiv1.StagedRules,
 	rows := []table.Row{}
 	for _, h := range history {
 		state := cli.Glossed(cli.Colourize(h.State), ruleSetStatesInChinese[h.State])
-		author := cli.OneLine(cmp.Or(h.AuthorName, h.Author))
+		author := textform.OneLine(cmp.Or(h.AuthorName, h.Author))
 		rows = append(rows, table.Row{h.Version, cli.Tr("%s", state), author, h.PublishedAt, h.Hash[:min(16, len(h.Hash))]})
 	}
 	cli.PrintTable(w, cli.Columns("version", "state", "author", "published", "hash"), rows)

@@ -10,6 +10,7 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/textform"
 	"github.com/risknet/risknet/jobs/usecase"
 )
 
@@ -67,7 +68,7 @@ func switchRule(cmd *cobra.Command, request usecase.SwitchRule, yes bool) error 
 		question := cli.Tr("Turn rule %s on again, on every node?", id)
 		if request.IsOff {
 			cli.Note(cmd, "{rules off}rule %s advises %s when %s",
-				id, ruleAdviceText(plan.Rule.Advice.String()), cli.OneLine(plan.Rule.When))
+				id, ruleAdviceText(plan.Rule.Advice.String()), textform.OneLine(plan.Rule.When))
 			question = cli.Tr("Turn rule %s off for %s, on every node?", id, i18n.Count(request.Hours, "hour"))
 		}
 		if err := cli.Confirm(cmd, yes, "%s", question); err != nil {

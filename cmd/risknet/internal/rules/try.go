@@ -15,6 +15,7 @@ import (
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/wallclock"
+	"github.com/risknet/risknet/internal/textform"
 	"github.com/risknet/risknet/jobs/explain"
 	"github.com/risknet/risknet/jobs/usecase"
 	"github.com/risknet/risknet/risk"
@@ -187,7 +188,7 @@ func runTrialOnLastDay(cmd *cobra.Command, hash risk.Hash, req *apiv1.TryRulesRe
 	var text i18n.Text
 	switch {
 	case err != nil:
-		text = i18n.Textf("not tried: %s", i18n.Pair(cli.OneLine(err.Error()), cli.OneLine(problem.ChineseAlone(err))))
+		text = i18n.Textf("not tried: %s", i18n.Pair(textform.OneLine(err.Error()), textform.OneLine(problem.ChineseAlone(err))))
 	case trial.Payments.Payments > 0 || trial.EndedEarly:
 		text = trial.ShadowRules.Qualify(explain.Trial(trial.result))
 		if stopped, ok := explain.StoppedShare(trial.result); ok {
@@ -195,8 +196,8 @@ func runTrialOnLastDay(cmd *cobra.Command, hash risk.Hash, req *apiv1.TryRulesRe
 		}
 	case len(trial.Missing) > 0:
 		node := trial.Missing[0]
-		text = i18n.Textf("not tried: %s %s", cli.OneLine(node.Name),
-			i18n.Pair(cli.OneLine(node.Why), cli.OneLine(node.WhyInChinese)))
+		text = i18n.Textf("not tried: %s %s", textform.OneLine(node.Name),
+			i18n.Pair(textform.OneLine(node.Why), textform.OneLine(node.WhyInChinese)))
 	default:
 		text = i18n.Textf("not tried: there were too few payments in the last 24 hours")
 	}

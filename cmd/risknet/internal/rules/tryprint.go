@@ -14,6 +14,7 @@ import (
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/textform"
 	"github.com/risknet/risknet/jobs/explain"
 	"github.com/risknet/risknet/jobs/usecase"
 	"github.com/risknet/risknet/risk"
@@ -207,7 +208,7 @@ func (t *trialJSON) print(w io.Writer) {
 		rows = append(rows, table.Row{
 			cli.LocalTime(e.atMs),
 			cli.AdviceText(e.Advice),
-			cli.OneLine(e.Transaction),
+			textform.OneLine(e.Transaction),
 			client.AmountText(e.Amount, e.Currency),
 			strings.Join(e.Rules, " "),
 			cli.Tr("%s", outcome),

@@ -7,6 +7,7 @@ import (
 
 	"github.com/risknet/risknet/api/partner"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/internal/textform"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -15,7 +16,7 @@ func ReasonText(code uint32, comment string) string {
 	riskType, _ := risk.RiskTypeOf(uint16(code))
 	text := strings.TrimSpace(fmt.Sprintf("%d %s", code, riskType.English))
 	if comment != "" {
-		text += ": " + cli.OneLine(comment)
+		text += ": " + textform.OneLine(comment)
 	}
 	return cli.InLocale(text, reasonInChinese(code, comment))
 }
@@ -25,7 +26,7 @@ func reasonInChinese(code uint32, comment string) string {
 	riskType, _ := risk.RiskTypeOf(uint16(code))
 	text := fmt.Sprintf("%d %s", code, riskType.Chinese)
 	if comment != "" {
-		text += "：" + cli.OneLine(comment)
+		text += "：" + textform.OneLine(comment)
 	}
 	return text
 }

@@ -6,6 +6,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/internal/textform"
 	"github.com/risknet/risknet/jobs/explain"
 	"github.com/risknet/risknet/risk"
 )
@@ -67,7 +68,7 @@ func (j *LinkJSON) Text() string {
 	if commands, mustDecide := explain.LinkCommands(j.link); mustDecide {
 		text = cli.Tr("{link}%s (%s)", text, commands)
 	}
-	return cli.OneLine(text)
+	return textform.OneLine(text)
 }
 
 // maxShownQuestions is the maximum number of questions that a command prints beside its result.

@@ -10,6 +10,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/internal/textform"
 	"github.com/risknet/risknet/jobs/explain"
 	"github.com/risknet/risknet/jobs/usecase"
 	"github.com/risknet/risknet/risk"
@@ -120,7 +121,7 @@ func NoteWarningsAndCleanup(cmd *cobra.Command, c *client.Client, warnings []str
 		cli.Note(cmd, "warning: institutions that have left may still have valid certificates: %v", usecase.CauseText(err))
 	}
 	for _, warning := range addDepartureWarnings(warnings, members) {
-		cli.Note(cmd, "warning: %s", cli.OneLine(warning))
+		cli.Note(cmd, "warning: %s", textform.OneLine(warning))
 	}
 	if err := noteRemainingPermits(cmd, c, members); err != nil {
 		cli.Note(cmd, "warning: institutions that have left may still have product permits: %v", usecase.CauseText(err))

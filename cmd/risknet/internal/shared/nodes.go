@@ -12,6 +12,7 @@ import (
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/textform"
 	"github.com/risknet/risknet/jobs/explain"
 )
 
@@ -62,7 +63,7 @@ func PrintAlarms(cmd *cobra.Command, nodes []*apiv1.StatusRow) {
 		}
 	}
 	for _, alarm := range alarms {
-		cli.Note(cmd, "warning: %s: %s", strings.Join(nodesByAlarm[alarm], ", "), explain.Alarm(cli.OneLine(alarm)))
+		cli.Note(cmd, "warning: %s: %s", strings.Join(nodesByAlarm[alarm], ", "), explain.Alarm(textform.OneLine(alarm)))
 	}
 }
 

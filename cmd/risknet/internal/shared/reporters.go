@@ -14,6 +14,7 @@ import (
 	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/textform"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -172,7 +173,7 @@ func AddReporterNames(cmd *cobra.Command, c *client.Client, reasons []*apiv1.Rea
 	}
 	for _, r := range reasons {
 		if name := names[r.Reporter]; name != "" {
-			withReporter := func(text string) i18n.Text { return i18n.Textf("%s (reported by %s)", text, cli.OneLine(name)) }
+			withReporter := func(text string) i18n.Text { return i18n.Textf("%s (reported by %s)", text, textform.OneLine(name)) }
 			r.Text = withReporter(r.Text).String()
 			r.TextZh = withReporter(r.TextZh).Chinese()
 		}

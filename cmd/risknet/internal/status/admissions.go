@@ -13,6 +13,7 @@ import (
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/textform"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -65,7 +66,7 @@ func (s *statusJSON) addAdmission(a admissionJSON, nodes []*apiv1.StatusRow) {
 }
 
 func (a *admissionJSON) print(w io.Writer) {
-	cli.Printf(w, "%s is not live yet, and is waiting for %s\n", cli.OneLine(a.Institution), a.missing)
+	cli.Printf(w, "%s is not live yet, and is waiting for %s\n", textform.OneLine(a.Institution), a.missing)
 	if _, err := risk.ParseID(a.Institution); err == nil {
 		cli.Printf(w, "  its name is not in your openings.txt; ask the colleague who approved it\n")
 		return
@@ -74,6 +75,6 @@ func (a *admissionJSON) print(w io.Writer) {
 		cli.Printf(w, "  none of its nodes is responding\n")
 	}
 	if a.Command != "" {
-		cli.Printf(w, "  next: %s\n", cli.OneLine(a.Command))
+		cli.Printf(w, "  next: %s\n", textform.OneLine(a.Command))
 	}
 }

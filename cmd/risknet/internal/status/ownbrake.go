@@ -9,6 +9,7 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/access/identity"
+	"github.com/risknet/risknet/internal/textform"
 )
 
 // readBrakedOwnRules asks for the own rule set, which a node shows only to its own institution. The
@@ -32,6 +33,6 @@ func (s *statusJSON) readBrakedOwnRules(cmd *cobra.Command, c *client.Client) {
 func (s *statusJSON) printBrakedOwnRules(w io.Writer) {
 	if len(s.BrakedOwnRules) > 0 {
 		cli.Printf(w, "the brake has rolled back these own rules, so they do not apply as published: %s; see risknet rules brake --here\n",
-			cli.OneLine(strings.Join(s.BrakedOwnRules, ", ")))
+			textform.OneLine(strings.Join(s.BrakedOwnRules, ", ")))
 	}
 }

@@ -10,6 +10,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/internal/textform"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -96,5 +97,5 @@ func (s *statusJSON) namesOf(isWanted func(*ownControlsJSON) bool) string {
 			names = append(names, n.Name)
 		}
 	}
-	return cli.OneLine(strings.Join(names, ", "))
+	return textform.OneLine(strings.Join(names, ", "))
 }

@@ -6,6 +6,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/problem/readiness"
+	"github.com/risknet/risknet/internal/textform"
 )
 
 // paymentsJSON says what happens to the institution's payments at one node.
@@ -44,7 +45,7 @@ func (p *paymentsJSON) print(w io.Writer) {
 	if p == nil || p.Mode == readiness.ModeCurrent {
 		return
 	}
-	node, advice := cli.OneLine(p.node), cli.OneLine(p.StaleAdvice)
+	node, advice := textform.OneLine(p.node), textform.OneLine(p.StaleAdvice)
 	switch {
 	case p.Mode == readiness.ModeLastGoodCopy:
 		cli.Printf(w, "%s: payments are decided normally from the last good copy (%s old) until %s; after that, every payment gets at least %s\n",
@@ -53,7 +54,7 @@ func (p *paymentsJSON) print(w io.Writer) {
 		cli.Printf(w, "%s: every payment gets at least %s until the node has your own rules, lists and exceptions\n", node, advice)
 	case p.CurrentSibling != "":
 		cli.Printf(w, "%s: every payment gets at least %s while %s has current data; send your checks there, as the libraries do\n",
-			node, advice, cli.OneLine(p.CurrentSibling))
+			node, advice, textform.OneLine(p.CurrentSibling))
 	default:
 		cli.Printf(w, "%s: every payment gets at least %s until a leader confirms the node's data\n", node, advice)
 	}

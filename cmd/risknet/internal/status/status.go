@@ -21,6 +21,7 @@ import (
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/access/keyfile"
+	"github.com/risknet/risknet/internal/textform"
 )
 
 type statusJSON struct {
@@ -245,7 +246,7 @@ func (s *statusJSON) readDrafts(ctx context.Context, c *client.Client) error {
 
 func (s *statusJSON) print(w io.Writer) {
 	role := cli.GlossedInstitutionRoles.InLocale(s.Role)
-	cli.Printf(w, "you are %s (role: %s) in the network %s\n", cli.OneLine(s.Institution), role, cli.OneLine(s.Network))
+	cli.Printf(w, "you are %s (role: %s) in the network %s\n", textform.OneLine(s.Institution), role, textform.OneLine(s.Network))
 	if s.Stage != "" {
 		cli.Printf(w, "your institution's stage is %s\n", cli.GlossedStages.InLocale(s.Stage))
 	}
@@ -278,8 +279,8 @@ func (s *statusJSON) printNodes(w io.Writer) {
 	}
 	for _, n := range s.OwnNodes {
 		n.Payments.print(w)
-		n.Recording.print(w, cli.OneLine(n.Name))
-		n.Counters.print(w, cli.OneLine(n.Name))
+		n.Recording.print(w, textform.OneLine(n.Name))
+		n.Counters.print(w, textform.OneLine(n.Name))
 	}
 	s.HostPayments.print(w)
 	s.printMissingSettings(w)

@@ -8,6 +8,7 @@ import (
 	"github.com/jedib0t/go-pretty/v6/table"
 
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/internal/textform"
 	"github.com/risknet/risknet/jobs/backtest/history"
 	"github.com/risknet/risknet/jobs/backtest/simulation"
 	"github.com/risknet/risknet/risk/mask"
@@ -70,7 +71,7 @@ func (r *reportedPayees) print(w io.Writer) {
 		if p.Good == 0 {
 			break
 		}
-		name := cli.OneLine(cmp.Or(p.Name, fmt.Sprintf("%s:%d", p.File, p.Line)))
+		name := textform.OneLine(cmp.Or(p.Name, fmt.Sprintf("%s:%d", p.File, p.Line)))
 		lines = append(lines, table.Row{name, cli.FormatCount(p.Good), cli.FormatCount(p.Frauds), p.Tier, p.Reporters})
 	}
 	if len(lines) > 0 {

@@ -1,26 +1,28 @@
-package i18n
+package root
 
 import (
 	"strings"
 	"unicode/utf8"
+
+	"github.com/jedib0t/go-pretty/v6/text"
 )
 
-// Wrap breaks a Chinese paragraph into lines of about the given number of columns. It breaks no Latin word,
+// wrapChinese breaks a Chinese paragraph into lines of about the given number of columns. It breaks no Latin word,
 // and begins no line with a mark that belongs to the word before.
-func Wrap(paragraph string, columns int) string {
+func wrapChinese(paragraph string, columns int) string {
 	var out strings.Builder
 	width, previous := 0, ' '
 	for word := range splitWords(paragraph) {
 		first, _ := utf8.DecodeRuneInString(word)
 		mayBreak := !strings.ContainsRune("，。；：、！？）”’》 ", first) && !strings.ContainsRune("（“‘《", previous)
-		if width > 0 && width+widthOf(word) > columns && mayBreak {
+		if width > 0 && width+text.StringWidth(word) > columns && mayBreak {
 			trimmed := strings.TrimRight(out.String(), " ")
 			out.Reset()
 			out.WriteString(trimmed + "\n")
 			width = 0
 		}
 		out.WriteString(word)
-		width += widthOf(word)
+		width += text.StringWidth(word)
 		previous, _ = utf8.DecodeLastRuneInString(word)
 	}
 	return out.String()
@@ -43,14 +45,4 @@ func splitWords(text string) func(yield func(string) bool) {
 			text = text[end:]
 		}
 	}
-}
-
-// widthOf counts two columns for each character beyond ASCII.
-func widthOf(text string) (columns int) {
-	for _, r := range text {
-		if columns++; r >= utf8.RuneSelf {
-			columns++
-		}
-	}
-	return columns
 }
