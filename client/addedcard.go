@@ -80,7 +80,8 @@ func hasAddedCard(l *apiv1.Listing) bool {
 	return slices.ContainsFunc(l.Identifiers, (*apiv1.CaseListing).GetAddedCard)
 }
 
-func isAddedCard(l *apiv1.Listing) bool { return l.Kind == risk.KindCard.String() && hasAddedCard(l) }
+// IsAddedCard reports whether l lists a card that an import derived from an account.
+func IsAddedCard(l *apiv1.Listing) bool { return l.Kind == risk.KindCard.String() && hasAddedCard(l) }
 
 // countNamedIdentifiers returns the size of a listing's case without an added card, or 0 if there is no case.
 func countNamedIdentifiers(l *apiv1.Listing) int {

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/admin"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -23,14 +23,14 @@ func TestAnApplicationGoesThroughTwoHands(t *testing.T) {
 	n := newNetwork(t)
 	key, public := newKey(t)
 	_, second := newKey(t)
-	app, err := client.Draft(n.author(), client.Admission{Name: "acme", Role: risk.RoleMember, Keys: []risk.PublicKey{public, second}})
+	app, err := admin.Draft(n.author(), admin.Admission{Name: "acme", Role: risk.RoleMember, Keys: []risk.PublicKey{public, second}})
 	if err != nil {
 		t.Fatal(err)
 	}
 	if _, err := app.Send(t.Context(), n.author()); err == nil || !strings.Contains(err.Error(), "not signed by the applicant") {
 		t.Errorf("before the applicant signed: %v", err)
 	}
-	if err := app.Cosign(key, client.Admission{Name: "acme", Role: risk.RoleMember, Keys: []risk.PublicKey{second}}); err != nil {
+	if err := app.Cosign(key, admin.Admission{Name: "acme", Role: risk.RoleMember, Keys: []risk.PublicKey{second}}); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := app.Send(t.Context(), n.author()); err != nil {
@@ -51,8 +51,8 @@ func TestAnApplicantSignsForItsOwnKeysAlone(t *testing.T) {
 	n := newNetwork(t)
 	key, public := newKey(t)
 	stranger, slipped := newKey(t)
-	acme := client.Admission{Name: "acme", Role: risk.RoleMember, Keys: []risk.PublicKey{public}}
-	app, err := client.Draft(n.author(), client.Admission{Name: "acme", Role: risk.RoleMember, Keys: []risk.PublicKey{public, slipped}})
+	acme := admin.Admission{Name: "acme", Role: risk.RoleMember, Keys: []risk.PublicKey{public}}
+	app, err := admin.Draft(n.author(), admin.Admission{Name: "acme", Role: risk.RoleMember, Keys: []risk.PublicKey{public, slipped}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -68,11 +68,11 @@ func TestAnApplicantSignsForItsOwnKeysAlone(t *testing.T) {
 func TestAnApplicantSignsForItsOwnNameAndRole(t *testing.T) {
 	n := newNetwork(t)
 	key, public := newKey(t)
-	app, err := client.Draft(n.author(), client.Admission{Name: "another bank", Role: risk.RoleAuditor, Keys: []risk.PublicKey{public}})
+	app, err := admin.Draft(n.author(), admin.Admission{Name: "another bank", Role: risk.RoleAuditor, Keys: []risk.PublicKey{public}})
 	if err != nil {
 		t.Fatal(err)
 	}
-	for want, of := range map[string]client.Admission{
+	for want, of := range map[string]admin.Admission{
 		"name: the application was not drafted for": {Name: "acme", Role: risk.RoleAuditor},
 		"role: the application is for the role":     {Name: "another bank", Role: risk.RoleMember},
 	} {

@@ -38,25 +38,25 @@ func ParseAmountUnit(name string) (AmountUnit, error) {
 	return "", problem.Errorf("amounts: %q is not known; use yuan or fen", name)
 }
 
-// errNoUnit is returned if no unit was specified and an amount does not look like minor units.
-var errNoUnit = problem.Errorf("so it may be in yuan or in fen; %s",
+// ErrNoUnit is returned if no unit was specified and an amount does not look like minor units.
+var ErrNoUnit = problem.Errorf("so it may be in yuan or in fen; %s",
 	problem.Remedy("specify --amounts yuan or --amounts fen", "enter the amount in yuan as amount_decimal"))
 
-// parseMinor parses an amount in unit a and returns it in minor units.
-func (a AmountUnit) parseMinor(text string) (int64, error) {
+// ParseMinor parses an amount in unit a and returns it in minor units.
+func (a AmountUnit) ParseMinor(text string) (int64, error) {
 	normalised := strings.TrimSpace(norm.NFKC.String(text))
 	number := strings.TrimSpace(strings.TrimRight(strings.TrimLeft(normalised, "¥$€£ "), "元 "))
-	if number != "" && !isNumber(number) {
+	if number != "" && !listfile.IsDigits(number) {
 		number = yuanCode.ReplaceAllString(number, "")
 	}
-	whole, decimals, ok := splitAmount(trimSurplusZeros(number))
+	whole, decimals, ok := listfile.SplitAmount(trimSurplusZeros(number))
 	switch {
 	case !ok:
 		return 0, problem.Errorf("%q %w", mask.Text(text), a.explainInvalid(number))
 	case a == "" && decimals != "":
-		return 0, problem.Errorf("%q has decimals, %w", text, errNoUnit)
+		return 0, problem.Errorf("%q has decimals, %w", text, ErrNoUnit)
 	case a == "" && number != normalised:
-		return 0, problem.Errorf("%q has a currency sign, %w", text, errNoUnit)
+		return 0, problem.Errorf("%q has a currency sign, %w", text, ErrNoUnit)
 	case strings.Trim(decimals, "0") != "" && a == AmountsFen:
 		return 0, problem.Errorf("%q is not a whole number of fen", text)
 	case a == AmountsYuan:
@@ -80,26 +80,6 @@ func trimSurplusZeros(number string) string {
 	return simplifyAmount(number, "CNY")
 }
 
-// splitAmount splits an amount such as 1,250,000 or 12,500.00 into its whole part and its decimals.
-func splitAmount(number string) (whole, decimals string, ok bool) {
-	if point := strings.LastIndexAny(number, ".,"); point >= 0 && len(number)-point <= 3 {
-		number, decimals = number[:point], number[point+1:]
-		if !isNumber(decimals) {
-			return "", "", false
-		}
-	}
-	groups := strings.Split(strings.ReplaceAll(number, " ", ","), ",")
-	for i, group := range groups {
-		if !isNumber(group) ||
-			len(groups) > 1 && (i == 0 && (len(group) > 3 || group[0] == '0') || i > 0 && len(group) != 3) {
-			return "", "", false
-		}
-	}
-	return strings.Join(groups, ""), decimals, true
-}
-
-func isNumber(text string) bool { return text != "" && strings.Trim(text, "0123456789") == "" }
-
 var (
 	negativeAmount     = regexp.MustCompile(`^[-−][¥$€£ ]*[0-9]|^\([0-9.,]+\)$`)
 	amountWithExponent = regexp.MustCompile(`^[0-9.,]+[eE][+-]?[0-9]+$`)
@@ -115,7 +95,7 @@ func (a AmountUnit) explainInvalid(number string) error {
 		return problem.Errorf("is in scientific notation; write out the amount in full")
 	case a != AmountsYuan:
 		return problem.Errorf("is not a whole number of minor units; write 1 yuan as 100")
-	case isNumber(decimals):
+	case listfile.IsDigits(decimals):
 		return problem.Errorf("has %d decimals, but yuan amounts have 2; %s", len(decimals), useAmountDecimal)
 	}
 	return problem.Errorf("is not an amount in yuan; use digits and a decimal point, as in 1234.50")
@@ -123,8 +103,8 @@ func (a AmountUnit) explainInvalid(number string) error {
 
 var useAmountDecimal = i18n.Textf("use amount_decimal, which accepts a decimal amount in any currency")
 
-// validateCurrency rejects AmountsYuan for a currency that does not have two decimal places.
-func (a AmountUnit) validateCurrency(p *apiv1.Payment) error {
+// ValidateCurrency rejects AmountsYuan for a currency that does not have two decimal places.
+func (a AmountUnit) ValidateCurrency(p *apiv1.Payment) error {
 	if a != AmountsYuan || p.GetAmount() == 0 || p.Currency == "" {
 		return nil
 	}
@@ -140,9 +120,9 @@ func refuseYuanInOtherCurrency(columns []Column, row *Row, currency string) erro
 	if currency == "" || currency == "CNY" {
 		return nil
 	}
-	if amount := cellByField(columns, row, "amount"); yuanCode.MatchString(amount) {
+	if amount := listfile.CellByField(columns, row, "amount"); yuanCode.MatchString(amount) {
 		code, _ := risk.Currencies.Canonical(currency)
-		return validateCurrencySymbol(amount, code)
+		return ValidateCurrencySymbol(amount, code)
 	}
 	return nil
 }
@@ -203,7 +183,7 @@ func findAmbiguousAmount(columns []Column, row *Row) error {
 		if columns[i].Field != "amount" || strings.Trim(row.Cells[i], "0123456789") == "" {
 			continue
 		}
-		if _, err := AmountUnit("").parseMinor(row.Cells[i]); errors.Is(err, errNoUnit) {
+		if _, err := AmountUnit("").ParseMinor(row.Cells[i]); errors.Is(err, ErrNoUnit) {
 			return problem.Errorf("line %d: amount: %w", row.Line, err)
 		}
 	}
@@ -248,7 +228,7 @@ func Money(text, currency string) (int64, error) {
 		return 0, err
 	}
 	normalised := strings.TrimSpace(norm.NFKC.String(text))
-	if err := validateCurrencySymbol(normalised, currency); err != nil {
+	if err := ValidateCurrencySymbol(normalised, currency); err != nil {
 		return 0, err
 	}
 	match := amountWithCurrency.FindStringSubmatch(normalised)
@@ -285,8 +265,8 @@ func simplifyAmount(amount, currency string) string {
 	return strings.TrimSuffix(whole+"."+fraction[:decimals], ".")
 }
 
-// validateCurrencySymbol rejects an amount with the symbol or code of a different currency.
-func validateCurrencySymbol(amount, currency string) error {
+// ValidateCurrencySymbol rejects an amount with the symbol or code of a different currency.
+func ValidateCurrencySymbol(amount, currency string) error {
 	amount = norm.NFKC.String(amount)
 	for sign, currencies := range currencySigns {
 		if strings.Contains(amount, sign) && !slices.Contains(currencies, currency) {

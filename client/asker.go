@@ -449,7 +449,7 @@ func (a *Asker) dial(addresses, allowedInstitutions []string) (nodes []*askerTar
 			default:
 				config = acceptInstitutions(config, allowedInstitutions)
 			}
-			if l.conn, err = a.client.dialNode(address, config); err != nil {
+			if l.conn, err = a.client.DialNode(address, config); err != nil {
 				closeLanes(nodes)
 				return nil, err
 			}

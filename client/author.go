@@ -85,7 +85,7 @@ func NewAuthor(ctx context.Context, c *Client) (*Author, error) {
 	if network.Protocol < OldestWritableProtocol {
 		a.gate = &protocolGate{node: c}
 	}
-	a.Outbox, err = c.outbox()
+	a.Outbox, err = c.Outbox()
 	return a, err
 }
 
@@ -120,13 +120,13 @@ func (a *Author) sign(ctx context.Context, params risk.Params, items []risk.Item
 	params = maskParams(params)
 	items, bodies, err := maskBodies(items, bodies)
 	if err != nil {
-		return nil, asFieldError(err)
+		return nil, AsFieldError(err)
 	}
 	now := wallclock.Now()
 	c := &risk.Command{Network: a.Network, Author: a.Reporter, Time: now.UnixMilli(),
 		NotAfter: now.Add(a.lifetime()).UnixMilli(), Params: params, Items: items}
 	for _, key := range a.Keys {
-		public := publicKey(key.Public().(ed25519.PublicKey))
+		public := PublicKeyOf(key.Public().(ed25519.PublicKey))
 		c.Signers = append(c.Signers, risk.Signer{Reporter: a.Reporter, Key: public.ID(), Algorithm: risk.Ed25519})
 	}
 	if a.draftWriter != nil {
@@ -226,7 +226,7 @@ func NewSigningKey(file string) (risk.PublicKey, error) {
 	if err := createPEMFile(file, &pem.Block{Type: "PRIVATE KEY", Bytes: privateDER}, 0o600); err != nil {
 		return risk.PublicKey{}, err
 	}
-	return publicKey(public), createPEMFile(file+".pub", &pem.Block{Type: "PUBLIC KEY", Bytes: publicDER}, 0o644)
+	return PublicKeyOf(public), createPEMFile(file+".pub", &pem.Block{Type: "PUBLIC KEY", Bytes: publicDER}, 0o644)
 }
 
 func createPEMFile(path string, block *pem.Block, mode os.FileMode) error {
@@ -244,7 +244,7 @@ func createPEMFile(path string, block *pem.Block, mode os.FileMode) error {
 func PublicKeyFromPEMFile(path string) (risk.PublicKey, error) {
 	public, err := keyfile.Public(path)
 	if key, ok := public.(ed25519.PublicKey); ok {
-		return publicKey(key), nil
+		return PublicKeyOf(key), nil
 	}
 	if err != nil && !errors.Is(err, keyfile.ErrNoKey) {
 		return risk.PublicKey{}, err
@@ -258,7 +258,7 @@ func ParsePublicKey(text string) (risk.PublicKey, error) {
 	if err != nil || len(raw) != ed25519.PublicKeySize {
 		return risk.PublicKey{}, problem.Errorf("%q is not %d hex digits; use the public key printed by risknet key new", text, 2*ed25519.PublicKeySize)
 	}
-	return publicKey(raw), nil
+	return PublicKeyOf(raw), nil
 }
 
 // AuthorKeys returns an institution's keys, including retired ones.
@@ -315,8 +315,8 @@ func FirstSigners(hubKeys []*apiv1.AuthorKey, ownKeys []risk.ID, threshold int, 
 // [FirstSigners].
 func SortKeys(keys []ed25519.PrivateKey) {
 	slices.SortFunc(keys, func(a, b ed25519.PrivateKey) int {
-		idOfA := publicKey(a.Public().(ed25519.PublicKey)).ID()
-		idOfB := publicKey(b.Public().(ed25519.PublicKey)).ID()
+		idOfA := PublicKeyOf(a.Public().(ed25519.PublicKey)).ID()
+		idOfB := PublicKeyOf(b.Public().(ed25519.PublicKey)).ID()
 		return strings.Compare(idOfA.String(), idOfB.String())
 	})
 }

@@ -337,7 +337,7 @@ func (c rehashCandidates) add(l *apiv1.Listing, key listingKey, hasNewerToken bo
 		c[l.CaseId] = entry
 	}
 	id, err := risk.ParseItemID(l.Id)
-	if isAddedCard(l) {
+	if IsAddedCard(l) {
 		entry.addedCards = append(entry.addedCards, id)
 	} else {
 		entry.listings = append(entry.listings, id)

@@ -214,7 +214,7 @@ func (run *checkRun) prepare(b *batch) {
 			continue
 		}
 		q, err := run.makeQuestion(row)
-		if errors.Is(err, errNoUnit) {
+		if errors.Is(err, ErrNoUnit) {
 			b.answers, b.fatalErr = b.answers[:i], ambiguousUnitAfterRowsError(row.Line, err)
 			break
 		}
@@ -257,7 +257,7 @@ func (run *checkRun) makeQuestion(row *Row) (Question, error) {
 func columnsSharingField(columns []Column) (pairs [][2]int) {
 	for i, c := range columns {
 		first := slices.IndexFunc(columns, func(other Column) bool { return other.Field == c.Field })
-		if _, isSubject := subjectFields[c.Field]; first < i && !isSubject && !listfile.IsTypeField(c.Field) {
+		if _, isSubject := listfile.SubjectFields[c.Field]; first < i && !isSubject && !listfile.IsTypeField(c.Field) {
 			pairs = append(pairs, [2]int{first, i})
 		}
 	}
@@ -269,7 +269,7 @@ func (b *batch) tokenise(keys *Keyring) {
 	b.request = &apiv1.CheckBatchRequest{Checks: make([]*apiv1.CheckRequest, len(b.questions))}
 	var scratch []risk.TokenLookup
 	for i := range b.questions {
-		b.request.Checks[i], scratch = b.questions[i].request(keys, scratch)
+		b.request.Checks[i], scratch = b.questions[i].Request(keys, scratch)
 	}
 }
 
@@ -612,15 +612,15 @@ func (c *Checker) RunOffline(ctx context.Context, rows *RowReader, keys *Keyring
 		answer := Answer{Line: row.Line, Error: row.Fault}
 		if row.Fault == "" {
 			q, err := run.makeQuestion(&row)
-			if errors.Is(err, errNoUnit) {
+			if errors.Is(err, ErrNoUnit) {
 				return answered, ambiguousUnitAfterRowsError(row.Line, err)
 			}
 			if err == nil {
-				request, _ := q.request(keys, nil)
+				request, _ := q.Request(keys, nil)
 				answer.Response, err = ask(ctx, request)
 			}
 			if err != nil {
-				answer.Error = status.Convert(asFieldError(err)).Message()
+				answer.Error = status.Convert(AsFieldError(err)).Message()
 			}
 		}
 		if err := c.Answer(answer); err != nil {
@@ -637,10 +637,10 @@ func (q *Question) AskOffline(
 	if err := q.Validate(); err != nil {
 		return nil, err
 	}
-	request, _ := q.request(keys, nil)
+	request, _ := q.Request(keys, nil)
 	answer, err := ask(ctx, request)
 	if err != nil {
-		return nil, asFieldError(q.explainRefusal(err))
+		return nil, AsFieldError(q.explainRefusal(err))
 	}
 	q.addReasonsForDummyValues(answer)
 	q.addReasonsForUnknownCodes(keys, answer)

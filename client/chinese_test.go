@@ -1,6 +1,7 @@
 package client
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -39,5 +40,15 @@ func TestRefusedCommandHasTheNodesChinese(t *testing.T) {
 	}
 	if got, want := refused.Error(), "nothing_to_do: version: rule set 2 is already in force"; got != want {
 		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestRetiredCodeIsDescribedInBothLanguages(t *testing.T) {
+	text := UnlistedCode{Kind: risk.KindMerchant, Code: "0102", Retired: true}.describe()
+	if got, want := text.String(), `the institution code "0102" is retired`; !strings.Contains(got, want) {
+		t.Errorf("got %s, want %s", got, want)
+	}
+	if got, want := text.Chinese(), `机构代码 "0102" 已停用`; !strings.Contains(got, want) {
+		t.Errorf("got %s, want %s", got, want)
 	}
 }

@@ -88,8 +88,8 @@ func (c *Client) Close() {
 	}
 }
 
-// outbox opens the profile's outbox. It returns nil if the profile has no outbox.
-func (c *Client) outbox() (*Outbox, error) {
+// Outbox opens the profile's outbox. It returns nil if the profile has no outbox.
+func (c *Client) Outbox() (*Outbox, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.profile.Outbox == "" || c.openedOutbox != nil {
@@ -109,6 +109,9 @@ func (c *Client) TLSConfig() *tls.Config { return c.tls }
 // Endpoint returns the address that is asked first.
 func (c *Client) Endpoint() string { return c.address }
 
+// Pin stops queries from failing over to other nodes. Call it before the client is shared.
+func (c *Client) Pin() { c.pinned = true }
+
 // Conn returns the connection to an address.
 func (c *Client) Conn(address string) (*grpc.ClientConn, error) {
 	c.mu.Lock()
@@ -120,7 +123,7 @@ func (c *Client) Conn(address string) (*grpc.ClientConn, error) {
 	if slices.Contains(c.saved, address) { // the address may be somebody else's by now
 		config = acceptInstitutions(config, []string{c.institution()})
 	}
-	conn, err := c.dialNode(address, config)
+	conn, err := c.DialNode(address, config)
 	if err == nil {
 		c.conns[address] = conn
 	}
@@ -259,4 +262,21 @@ func retryable(err error) bool {
 	default:
 		return false
 	}
+}
+
+// HTTPAddress finds the HTTP side of the node whose gRPC side is asked.
+func (c *Client) HTTPAddress(ctx context.Context) (string, error) {
+	if !c.pinned && c.profile.HTTP != "" {
+		return c.profile.HTTP, nil
+	}
+	network, err := c.Network(ctx)
+	if err != nil {
+		return "", err
+	}
+	for _, n := range network.Nodes {
+		if n.Api == c.Endpoint() && n.Http != "" {
+			return n.Http, nil
+		}
+	}
+	return "", problem.Errorf("http: the HTTP address of %s is unknown; connect using the address in its node record", c.Endpoint())
 }

@@ -7,14 +7,14 @@ import (
 	"testing"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/admin"
 )
 
 // The fake node has none of the expected test listings and accepts no commands, so it must fail.
 func TestNonconformingNodeFails(t *testing.T) {
 	p := newPKI(t)
 	n := p.startNode(t, nil)
-	report, err := client.RunConformanceOf(t.Context(), dialNode(t, p, n.address, ""), "")
+	report, err := admin.RunConformanceOf(t.Context(), dialNode(t, p, n.address, ""), "")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -50,7 +50,7 @@ func TestNoOtherNodeAnswersForTheApplicants(t *testing.T) {
 		}
 		return nil
 	})
-	if _, err := client.RunConformanceOf(ctx, dialNode(t, p, n.address, ""), ""); err == nil {
+	if _, err := admin.RunConformanceOf(ctx, dialNode(t, p, n.address, ""), ""); err == nil {
 		t.Error("a cancelled run returned no error")
 	}
 	n.mu.Lock()

@@ -81,7 +81,7 @@ func hasSeveralIdentifiers(kind risk.Kind, cell string) bool {
 	case risk.KindMerchant, risk.KindTerminal, risk.KindStore:
 		return hasSeveralNumbers(cell, minMerchantNumber)
 	case risk.KindAccount:
-		mayBeIBANs := !isNumber(cell[:1])
+		mayBeIBANs := !listfile.IsDigits(cell[:1])
 		return hasSeveralNumbers(cell, minAccountNumber) || mayBeIBANs && areIdentifiers(kind, cell)
 	}
 	return !token.Weak(kind, cell) && hasSeveralNumbers(cell, minDocumentNumber) || areIdentifiers(kind, cell)

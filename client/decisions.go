@@ -90,19 +90,19 @@ func (c *Client) DecisionSubject(ctx context.Context, field, value string) (*api
 
 // hashSubject returns a subject with the tokens of the open epochs.
 func (c *Client) hashSubject(ctx context.Context, field, value string) (*apiv1.Subject, error) {
-	subjectType, ok := subjectFields[field]
+	subjectType, ok := listfile.SubjectFields[field]
 	if !ok {
 		return nil, problem.Errorf("%s: unknown kind of identifier; use a kind such as ip, or ROLE.KIND such as payee.account", field)
 	}
-	s, err := normaliseListed(subjectType.kind, value)
+	s, err := NormaliseListed(subjectType.Kind, value)
 	if err != nil {
-		return nil, asFieldError(err)
+		return nil, AsFieldError(err)
 	}
 	keys, err := c.Keyring(ctx)
 	if err != nil {
 		return nil, err
 	}
-	out := &apiv1.Subject{Kind: subjectType.kind.String(), Role: subjectType.role}
+	out := &apiv1.Subject{Kind: subjectType.Kind.String(), Role: subjectType.Role}
 	for _, lookup := range keys.ring.ExactTokens(s) {
 		out.Tokens = append(out.Tokens, &apiv1.AskedToken{Epoch: uint32(lookup.Epoch), Token: lookup.Token[:]})
 	}
@@ -240,7 +240,7 @@ func (c *Client) replaceIdentifiers(
 // disambiguate payments with the same number.
 func OutcomeFields() []string {
 	fields := []string{"transaction_id", "decision_id", "result", "time", "note", "transaction_date"}
-	return append(fields, slices.Sorted(maps.Keys(subjectFields))...)
+	return append(fields, slices.Sorted(maps.Keys(listfile.SubjectFields))...)
 }
 
 // OutcomeRows returns the options for reading a file of outcomes.
@@ -264,14 +264,14 @@ func SetOutcome(o *apiv1.PaymentOutcome, field, text string) (err error) {
 	}
 	switch field {
 	case "transaction_id":
-		if text, err = parseOrderNumber(text); err != nil {
+		if text, err = listfile.ParseOrderNumber(text); err != nil {
 			return err
 		}
 		err = setText(&o.TransactionId, text, risk.MaxNameBytes)
 	case "decision_id":
 		o.DecisionId = strings.ToLower(text)
 	case "result":
-		o.Result, err = parseResult(text)
+		o.Result, err = ParsePaymentResult(text)
 	case "time":
 		o.AtMs, err = parseLocalTime(text)
 	case "note":
@@ -279,12 +279,12 @@ func SetOutcome(o *apiv1.PaymentOutcome, field, text string) (err error) {
 	case "transaction_date":
 		o.PaidFromMs, o.PaidToMs, err = parsePaymentTime(text)
 	default:
-		f, ok := subjectFields[field]
+		f, ok := listfile.SubjectFields[field]
 		if !ok {
 			return problem.Errorf("%s: unknown outcome field", field)
 		}
-		subject := &apiv1.Subject{Role: f.role, Kind: f.kind.String(), Value: text}
-		subject.Unread = f.parse(text).invalidReason
+		subject := &apiv1.Subject{Role: f.Role, Kind: f.Kind.String(), Value: text}
+		subject.Unread = parseSubjectField(f, text).invalidReason
 		if subject.Unread != "" {
 			subject.Value = ""
 		}
@@ -310,7 +310,8 @@ func parsePaymentTime(text string) (from, to int64, err error) {
 // PaymentResults lists the valid results: the two authorization results, then the later findings.
 var PaymentResults = paymentoutcome.Names()
 
-func parseResult(text string) (string, error) {
+// ParsePaymentResult reads the result of a payment, and returns its name in the API.
+func ParsePaymentResult(text string) (string, error) {
 	result := listfile.ParsePaymentResult(text)
 	if !slices.Contains(PaymentResults, result) {
 		return "", problem.Errorf("%q is not known; use one of %s", mask.Text(text), strings.Join(PaymentResults, ", "))

@@ -111,8 +111,8 @@ func DialNode(address string, config *tls.Config) (*grpc.ClientConn, error) {
 	return dialNode(address, config, nil, nil)
 }
 
-// dialNode is like [DialNode], but uses the client's TLS files and dialer.
-func (c *Client) dialNode(address string, config *tls.Config) (*grpc.ClientConn, error) {
+// DialNode is like [DialNode], but uses the client's TLS files and dialer.
+func (c *Client) DialNode(address string, config *tls.Config) (*grpc.ClientConn, error) {
 	return dialNode(address, config, c.files, c.reach)
 }
 

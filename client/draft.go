@@ -135,7 +135,7 @@ func (d *CommandDraft) add(signed *risk.Signed) error {
 	command, err := risk.DecodeCommand(signed.Header)
 	switch {
 	case err != nil:
-		return problem.Errorf("contains a command that this program cannot read (%w); use the version that wrote it", asFieldError(err))
+		return problem.Errorf("contains a command that this program cannot read (%w); use the version that wrote it", AsFieldError(err))
 	case len(signed.Signatures) != len(command.Signers) || len(signed.Bodies) != len(command.Items):
 		return errChangedDraft
 	}
@@ -310,7 +310,7 @@ func (d *CommandDraft) MaySign(keys ...risk.ID) (bool, error) {
 	signed, missing := d.Signers()
 	isGiven := func(id risk.ID) bool { return slices.Contains(keys, id) }
 	if !slices.ContainsFunc(signed, isGiven) && !slices.ContainsFunc(missing, isGiven) {
-		return false, problem.Errorf("must be signed by key %s, not by %s; %s", joinIDs(missing), joinIDs(keys),
+		return false, problem.Errorf("must be signed by key %s, not by %s; %s", JoinIDs(missing), JoinIDs(keys),
 			problem.Remedy("use a profile with the required key, or ask for a new draft with a different --cosigner",
 				"ask the holder of the required key to sign, or ask for a new draft with a different cosigner"))
 	}
@@ -321,7 +321,7 @@ func (d *CommandDraft) MaySign(keys ...risk.ID) (bool, error) {
 // signed.
 func (d *CommandDraft) sign(keys ...ed25519.PrivateKey) (err error) {
 	for _, key := range keys {
-		id := publicKey(key.Public().(ed25519.PublicKey)).ID()
+		id := PublicKeyOf(key.Public().(ed25519.PublicKey)).ID()
 		index := slices.IndexFunc(d.commands[0].Signers, func(s risk.Signer) bool { return s.Key == id })
 		if index < 0 || d.hasSigned(0, index) {
 			continue
@@ -339,7 +339,8 @@ func (d *CommandDraft) sign(keys ...ed25519.PrivateKey) (err error) {
 	return nil
 }
 
-func joinIDs(ids []risk.ID) string {
+// JoinIDs returns the ids as a comma-separated list.
+func JoinIDs(ids []risk.ID) string {
 	texts := make([]string, len(ids))
 	for i, id := range ids {
 		texts[i] = id.String()
@@ -361,7 +362,7 @@ type AddedToDraftError struct{ Draft *CommandDraft }
 
 func (e *AddedToDraftError) Error() string {
 	_, missing := e.Draft.Signers()
-	return fmt.Sprintf("the command was not sent: key %s has to sign it too", joinIDs(missing))
+	return fmt.Sprintf("the command was not sent: key %s has to sign it too", JoinIDs(missing))
 }
 
 // Drafting returns a copy of the author that adds its commands to a draft instead of sending them.
@@ -402,7 +403,7 @@ func (a *Author) AttachTrial(trial *DraftTrial) {
 // KeyIDs returns the ids of the author's keys.
 func (a *Author) KeyIDs() (ids []risk.ID) {
 	for _, key := range a.Keys {
-		ids = append(ids, publicKey(key.Public().(ed25519.PublicKey)).ID())
+		ids = append(ids, PublicKeyOf(key.Public().(ed25519.PublicKey)).ID())
 	}
 	return ids
 }
@@ -435,7 +436,8 @@ func (a *Author) addToDraft(signed *risk.Signed) error {
 	return &AddedToDraftError{Draft: &a.draftWriter.draft}
 }
 
-func isAddedToDraft(err error) bool {
+// IsAddedToDraft reports whether err says that a command was added to a draft instead of being sent.
+func IsAddedToDraft(err error) bool {
 	_, ok := errors.AsType[*AddedToDraftError](err)
 	return ok
 }
@@ -460,7 +462,7 @@ func (a *Author) signDraft(c *risk.Command, bodies []risk.Body) (*risk.Signed, e
 // NewCosigner returns an author for signing and sending other people's drafts. Sending needs no
 // keys.
 func NewCosigner(c *Client, keys ...ed25519.PrivateKey) (*Author, error) {
-	outbox, err := c.outbox()
+	outbox, err := c.Outbox()
 	return &Author{Keys: keys, To: c, Outbox: outbox, gate: &protocolGate{node: c}}, err
 }
 
@@ -548,7 +550,7 @@ func (e *SentBeforeError) message() error {
 // a [SentBeforeError] if all commands were already sent.
 func (d *CommandDraft) Send(ctx context.Context, author *Author) (receipts []*apiv1.Receipt, err error) {
 	if _, missing := d.Signers(); len(missing) > 0 {
-		return nil, problem.Errorf("is not signed by key %s yet; the key's holder must run risknet sign", joinIDs(missing))
+		return nil, problem.Errorf("is not signed by key %s yet; the key's holder must run risknet sign", JoinIDs(missing))
 	}
 	sender := author.WithoutDraft()
 	var duplicates int
@@ -666,7 +668,7 @@ func (s *DraftStore) call(ctx context.Context, call *apiv1.DraftsCall) (*apiv1.K
 	if err != nil {
 		return nil, err
 	}
-	in := &apiv1.KeepDraftsRequest{Call: data, Key: publicKey(s.key.Public().(ed25519.PublicKey)).ID().String(),
+	in := &apiv1.KeepDraftsRequest{Call: data, Key: PublicKeyOf(s.key.Public().(ed25519.PublicKey)).ID().String(),
 		Signature: signature}
 	node := s.client
 	if !node.pinned { // only the hub's own nodes share drafts
@@ -711,4 +713,20 @@ func (c *Client) defaultDraftStore(ctx context.Context) (*DraftStore, error) {
 		return nil, err
 	}
 	return c.DraftStore(ctx, keys[0])
+}
+
+// SignDrafted signs the header of a command that was drafted earlier and has no bodies. params are the header's.
+func (a *Author) SignDrafted(ctx context.Context, header []byte, params risk.Params) (*risk.Signed, error) {
+	if err := a.verifyMaySign(ctx, params); err != nil {
+		return nil, err
+	}
+	return a.signHeader(header, nil)
+}
+
+// Cosigners returns the signers whom the author's drafts name beside the author.
+func (a *Author) Cosigners() []risk.Signer {
+	if a.draftWriter == nil {
+		return nil
+	}
+	return a.draftWriter.cosigners
 }

@@ -7,6 +7,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -15,6 +16,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/internal/clienttest"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -305,6 +307,51 @@ func TestAttachTrial(t *testing.T) {
 			}
 			if got := network.parseDraft(t, file).Trial; got == nil || got.Text == "" || !strings.HasPrefix(text, got.Text) || len(text) < 100 && got.Text != text {
 				t.Errorf("got trial %+v, want the text or a prefix of it", got)
+			}
+		})
+	}
+}
+
+func TestOnlyAuditorMayCosignHubDecision(t *testing.T) {
+	hub, key, _ := clienttest.NewInstitution(1, risk.RoleHub)
+	member, _, memberSigner := clienttest.NewInstitution(2, risk.RoleMember)
+	auditor, auditorKey, auditorSigner := clienttest.NewInstitution(3, risk.RoleAuditor)
+	institutions := []*apiv1.Institution{hub, member, auditor}
+	if keys, err := client.AuditorKeys(institutions, time.Now()); err != nil || !slices.Equal(keys, []risk.Signer{auditorSigner}) {
+		t.Errorf("got %v, %v", keys, err)
+	}
+	a := &client.Author{Network: risk.Hash{7}, Reporter: risk.ID{1}, Keys: []ed25519.PrivateKey{key}}
+	decision := &risk.AnswerComplaints{Answers: []risk.ComplaintAnswer{{Complaint: risk.ID{9}, Act: risk.Uphold}}}
+	body := risk.NewBody(nil)
+	for _, c := range []struct {
+		name       string
+		signer     risk.Signer
+		params     risk.Params
+		items      []risk.Item
+		bodies     []risk.Body
+		isAccepted bool
+	}{
+		{"an auditor", auditorSigner, decision, []risk.Item{{Op: risk.ItemSealedText, Commitment: body.Commit()}}, []risk.Body{body}, true},
+		{"a member", memberSigner, decision, []risk.Item{{Op: risk.ItemSealedText, Commitment: body.Commit()}}, []risk.Body{body}, false},
+		{"an auditor for another command", auditorSigner, &risk.CloseEpoch{Epoch: 1}, nil, nil, false},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			_, err := a.DraftingWith(c.signer).Do(t.Context(), c.params, c.items, c.bodies)
+			drafted, ok := errors.AsType[*client.AddedToDraftError](err)
+			if !ok {
+				t.Fatal(err)
+			}
+			if err := drafted.Draft.VerifyAllowingAuditors(a.Network, institutions, time.Now()); (err == nil) != c.isAccepted {
+				t.Errorf("got %v", err)
+			}
+			if err := drafted.Draft.Verify(a.Network, hub.AuthorKeys, time.Now()); err == nil {
+				t.Error("a draft with an auditor's key is accepted although only the hub's keys are known")
+			}
+			if err := client.SignDraft(drafted.Draft, auditorKey); err != nil {
+				t.Fatal(err)
+			}
+			if signed, _ := drafted.Draft.Signers(); c.isAccepted && len(signed) != 2 {
+				t.Errorf("got %d signatures, want 2", len(signed))
 			}
 		})
 	}

@@ -201,7 +201,7 @@ func (run *importRun) matchListings(index *earlierListings, parts []casePart, to
 			for _, t := range run.storedForms(lookup.Token, item.Origin) {
 				listings := index.byKey[listingKey{kind: item.Kind, token: t, list: item.List, code: item.Code}]
 				for j := range listings {
-					isUnnamedCase := listings[j].size > 1 && listings[j].origin == unnamedOrigin
+					isUnnamedCase := listings[j].size > 1 && listings[j].origin == UnnamedOrigin
 					isOld := n > 0 || isUnnamedCase && run.replacesUnnamedCases()
 					matches = append(matches, earlierMatch{earlierListing: &listings[j], part: i, under: lookup, isOld: isOld})
 				}

@@ -40,11 +40,11 @@ func (e Exception) ValidateValue() error {
 }
 
 func (e Exception) normalise() (token.Subject, error) {
-	subject, err := normaliseListed(e.Kind, e.Value)
+	subject, err := NormaliseListed(e.Kind, e.Value)
 	if err != nil {
-		return subject, asFieldError(err)
+		return subject, AsFieldError(err)
 	}
-	if sharedErr := refuseBroadIdentifier(subject); sharedErr != nil && !e.Anybody {
+	if sharedErr := RefuseBroadIdentifier(subject); sharedErr != nil && !e.Anybody {
 		return subject, problem.Errorf("%w; %s", sharedErr,
 			problem.Remedy("or add --anybody if the exception is for everyone who shares this identifier",
 				"an exception would apply to everyone who shares this identifier"))

@@ -26,23 +26,16 @@ func GoHomeAfter(t *testing.T, after time.Duration) {
 
 // Encode returns the wire encoding of a question and the equivalent protobuf message.
 func Encode(q *Question, k *Keyring) ([]byte, *apiv1.CheckRequest) {
-	in, _ := q.request(k, nil)
+	in, _ := q.Request(k, nil)
 	data, _ := q.appendCheck(nil, k, nil)
 	return data, in
 }
 
-// SumMetric is exported for its fuzz test.
-var SumMetric = sumMetric
+// SignDraft adds a signature to a draft without any check.
+var SignDraft = (*CommandDraft).sign
 
 // ToNodes returns a TLS config that accepts only nodes of the client's network.
 var ToNodes = acceptNodes
-
-// CountAnswers counts the answers and the errors in a message, as a load test does.
-func CountAnswers(data []byte) (checks, errs int, err error) {
-	var a loadResponseCounts
-	err = a.read(data)
-	return a.checks, a.errs, err
-}
 
 // NameRows reads identifiers from rows and computes their tokens, like [Client.ReadSubjectRows].
 // It uses the given keyring, so it needs no node.

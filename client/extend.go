@@ -294,11 +294,11 @@ func Extend(ctx context.Context, sender Sender, listing *apiv1.Listing, until ti
 		content.Review = 0 // default: halfway to the new expiry
 	}
 	if err := risk.CheckPublish(&item, now); err != nil {
-		return nil, asFieldError(err)
+		return nil, AsFieldError(err)
 	}
 	data, err := content.Encode()
 	if err != nil {
-		return nil, asFieldError(err)
+		return nil, AsFieldError(err)
 	}
 	body := risk.NewBody(data)
 	item.Commitment = body.Commit()

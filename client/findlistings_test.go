@@ -17,6 +17,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/admin"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -130,7 +131,7 @@ func TestFindReturnsCursorAfterCancel(t *testing.T) {
 // reveals that name and the salt.
 func TestLoadOpenings(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "openings.txt")
-	if list, err := client.LoadOpenings(path); len(list) != 0 || err != nil {
+	if list, err := admin.LoadOpenings(path); len(list) != 0 || err != nil {
 		t.Errorf("missing file: got %v, %v", list, err)
 	}
 	reporter, salt := risk.ID{1}, [16]byte{2}
@@ -139,7 +140,7 @@ func TestLoadOpenings(t *testing.T) {
 		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		return client.LoadOpenings(path)
+		return admin.LoadOpenings(path)
 	}
 	list, err := loadOpenings("# kept by the hub\n\n" + line)
 	if err != nil || len(list) != 1 || list[0].Name != "Acme Pay" {

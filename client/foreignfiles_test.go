@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/days"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/risk/figures"
 )
@@ -18,10 +19,10 @@ var beijing = time.FixedZone("", 8*3600)
 // closeFile returns the days of a file of payments with its errors and warnings.
 func closeFile(file string, mappings ...string) string {
 	var lines []string
-	s := &client.SettlementReader{Currency: "CNY"}
+	s := &days.SettlementReader{Currency: "CNY"}
 	s.Reject = func(line int, err error) { lines = append(lines, fmt.Sprintf("line %d: %v", line, err)) }
 	options := client.RowOptions{Format: client.FormatCSV, Guess: true, Columns: columns(mappings...)}
-	rows, err := client.NewRowReader(strings.NewReader(file), client.SettlementRowOptions(options))
+	rows, err := client.NewRowReader(strings.NewReader(file), days.SettlementRowOptions(options))
 	if err == nil {
 		err = s.ReadPayments(rows)
 	}
@@ -107,7 +108,7 @@ func TestBillsOfOtherSystems(t *testing.T) {
 func TestDateAndTimeInTwoColumnsKeepTheTimeOfDay(t *testing.T) {
 	const file = "Date,Time,TimeZone,amount\n2026-11-05,06:30:00,PST,1\n2026-11-05 00:00:00,8:15 PM,PST,1\n" +
 		"2026-11-05,930,PST,1"
-	options := client.SettlementRowOptions(client.RowOptions{Format: client.FormatCSV})
+	options := days.SettlementRowOptions(client.RowOptions{Format: client.FormatCSV})
 	got, err := readColumn(file, options, 1)
 	if want := "2026-11-05T06:30:00-08:00 2026-11-05T20:15:00-08:00 time: …"; err != nil || !matches(got, want) {
 		t.Errorf("got %s (%v), want %s", got, err, want)
@@ -116,12 +117,12 @@ func TestDateAndTimeInTwoColumnsKeepTheTimeOfDay(t *testing.T) {
 
 func TestPaymentsOnAnotherDayInAnotherZoneAreCounted(t *testing.T) {
 	const file = "time,amount\n2026-11-05T15:59:59Z,1\n2026-11-05T16:00:00Z,1\n2026-11-05 23:00:00,1"
-	options := client.SettlementRowOptions(client.RowOptions{Format: client.FormatCSV, Zone: time.UTC})
+	options := days.SettlementRowOptions(client.RowOptions{Format: client.FormatCSV, Zone: time.UTC})
 	rows, err := client.NewRowReader(strings.NewReader(file), options)
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := &client.SettlementReader{Currency: "CNY"}
+	s := &days.SettlementReader{Currency: "CNY"}
 	if err := s.ReadPayments(rows); err != nil {
 		t.Fatal(err)
 	}

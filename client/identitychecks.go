@@ -37,7 +37,7 @@ func (c *Client) AddIdentityCheck(
 	if err != nil {
 		return nil, err
 	}
-	checkRequest, _ := question.request(keys, nil)
+	checkRequest, _ := question.Request(keys, nil)
 	return c.addIdentityCheck(ctx, checkRequest.Subjects, checkRequest.Payment, check)
 }
 

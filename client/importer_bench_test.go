@@ -11,6 +11,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/load"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -42,7 +43,7 @@ func BenchmarkImporter(b *testing.B) {
 	to := signing{newNetwork(b).author()}
 	b.ReportAllocs()
 	for b.Loop() {
-		rows, err := template.OpenRows(client.BenchValues(count, time.Now()), time.Now(), client.RowOptions{Format: client.FormatValues})
+		rows, err := template.OpenRows(load.BenchValues(count, time.Now()), time.Now(), client.RowOptions{Format: client.FormatValues})
 		if err != nil {
 			b.Fatal(err)
 		}
@@ -83,7 +84,7 @@ func (u *unchangedList) Do(_ context.Context, p risk.Params, _ []risk.Item, _ []
 // BenchmarkUnchangedImport measures one import of b.N commands without the sending, and its memory.
 func BenchmarkUnchangedImport(b *testing.B) {
 	count, template, network := b.N*risk.MaxItems, client.NewReport(risk.KindDevice, time.Now()), &unchangedList{}
-	rows, err := template.OpenRows(client.BenchValues(count, time.Now()), time.Now(), client.RowOptions{Format: client.FormatValues})
+	rows, err := template.OpenRows(load.BenchValues(count, time.Now()), time.Now(), client.RowOptions{Format: client.FormatValues})
 	if err != nil {
 		b.Fatal(err)
 	}

@@ -133,7 +133,7 @@ func (im *Importer) listName() string {
 	run := &importRun{Importer: &clone}
 	run.markSource()
 	item := &run.Template.Item
-	if item.Origin == unnamedOrigin {
+	if item.Origin == UnnamedOrigin {
 		return ""
 	}
 	return fmt.Sprintf("%s-%s-%s", item.List, item.Origin.Kind, item.Origin.Ref)
@@ -652,13 +652,6 @@ func PreviewRowTexts(rows *RowReader, limit int) (lines []i18n.Text) {
 			}
 		}
 		lines = append(lines, i18n.Textf("{preview}line %d: %s", row.Line, strings.Join(cells, ", ")))
-	}
-	return lines
-}
-
-func englishLines(texts []i18n.Text) (lines []string) {
-	for _, text := range texts {
-		lines = append(lines, text.String())
 	}
 	return lines
 }

@@ -257,8 +257,8 @@ func (r *Report) setFields(columns []Column, cells []string) (isIdentified bool,
 // cardsWithoutLuhnProtocol is the first protocol in which all nodes look up such a card.
 const cardsWithoutLuhnProtocol = 9
 
-// normaliseListed is like [token.Normalise], for an identifier whose listings are wanted.
-func normaliseListed(kind risk.Kind, raw string) (token.Subject, error) {
+// NormaliseListed is like [token.Normalise], for an identifier whose listings are wanted.
+func NormaliseListed(kind risk.Kind, raw string) (token.Subject, error) {
 	s, err := token.Normalise(kind, raw)
 	if card, isCard := cardWithoutLuhn(kind, raw, err); isCard {
 		return card, nil

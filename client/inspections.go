@@ -218,7 +218,7 @@ func (m *passedMerchantExporter) Export(ctx context.Context, ended bool, visit f
 		})
 	}
 	for _, merchant := range results.passed {
-		listings, err := m.client.listingsOf(ctx, m.importer.Keys, merchant.Subject)
+		listings, err := m.client.ListingsOfSubject(ctx, m.importer.Keys, merchant.Subject)
 		if err != nil {
 			return err
 		}
@@ -467,7 +467,7 @@ func (m *passedMerchantExporter) findEarlierResults(ctx context.Context) error {
 	group.SetLimit(maxLookups)
 	for _, merchant := range merchants {
 		group.Go(func() error {
-			listings, err := m.client.listingsOf(ctx, m.importer.Keys, merchant)
+			listings, err := m.client.ListingsOfSubject(ctx, m.importer.Keys, merchant)
 			earlier := &earlierResults{}
 			for _, l := range listings {
 				if l.Reporter == m.importer.Reporter.String() && l.Code == InspectionCode {

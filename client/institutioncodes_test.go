@@ -7,6 +7,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/admin"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -40,21 +41,21 @@ func directoryText(d *risk.InstitutionCodes) string {
 func TestCodesChange(t *testing.T) {
 	const acquirers, banks = risk.KindSet(1<<risk.KindMerchant | 1<<risk.KindStore), risk.KindSet(1 << risk.KindAccount)
 	network := newNetwork(t)
-	add := func(kinds risk.KindSet, names ...string) func(*client.CodesChange) error {
-		return func(c *client.CodesChange) error { _, err := c.Add(kinds, names...); return err }
+	add := func(kinds risk.KindSet, names ...string) func(*admin.CodesChange) error {
+		return func(c *admin.CodesChange) error { _, err := c.Add(kinds, names...); return err }
 	}
-	retire := func(name string) func(*client.CodesChange) error {
-		return func(c *client.CodesChange) error { _, err := c.Retire(name, 1); return err }
+	retire := func(name string) func(*admin.CodesChange) error {
+		return func(c *admin.CodesChange) error { _, err := c.Retire(name, 1); return err }
 	}
-	remove := func(name string) func(*client.CodesChange) error {
-		return func(c *client.CodesChange) error { _, err := c.Remove(name); return err }
+	remove := func(name string) func(*admin.CodesChange) error {
+		return func(c *admin.CodesChange) error { _, err := c.Remove(name); return err }
 	}
-	moveToSuccessor := func(old, successor string) func(*client.CodesChange) error {
-		return func(c *client.CodesChange) error { return c.MoveToSuccessor(old, successor) }
+	moveToSuccessor := func(old, successor string) func(*admin.CodesChange) error {
+		return func(c *admin.CodesChange) error { return c.MoveToSuccessor(old, successor) }
 	}
 	const initial = "1 嘉联 JIALIAN"
 	for _, step := range []struct {
-		edit func(*client.CodesChange) error
+		edit func(*admin.CodesChange) error
 		want string // the directory after the change, or the error
 	}{
 		{add(acquirers, "1", "嘉联"), "1 嘉联"},
@@ -75,7 +76,7 @@ func TestCodesChange(t *testing.T) {
 		{remove("嘉联"), "JIALIAN 3 1"},
 		{add(0, strings.Fields("3 a b c d e f g h i j")...), "name: JIALIAN would have 13 names; at most 12 are allowed"},
 	} {
-		change := client.NewCodesChange(network.directory(t))
+		change := admin.NewCodesChange(network.directory(t))
 		err := step.edit(change)
 		if err == nil {
 			_, err = change.Send(t.Context(), network.author())
@@ -93,7 +94,7 @@ func TestCodesChange(t *testing.T) {
 // A change with more institutions than fit into one command is sent in several commands.
 func TestManyInstitutionCodesNeedSeveralCommands(t *testing.T) {
 	network := newNetwork(t)
-	change := client.NewCodesChange(network.directory(t))
+	change := admin.NewCodesChange(network.directory(t))
 	for i := range 500 {
 		names := []string{fmt.Sprint(1000 + i)}
 		for range risk.MaxInstitutionNames - 1 {
@@ -158,7 +159,7 @@ func TestClosedDirectoryRejectsUnknownCodes(t *testing.T) {
 // codes, and must be accepted anyway.
 func TestPublishConformanceIgnoresClosedDirectory(t *testing.T) {
 	source := newAcquirerSource(t, true)
-	if count, err := client.PublishConformance(t.Context(), source.n.author(), source.keys); err != nil || count < int(risk.Kinds)-1 {
+	if count, err := admin.PublishConformance(t.Context(), source.n.author(), source.keys); err != nil || count < int(risk.Kinds)-1 {
 		t.Errorf("%d vectors are listed, %v", count, err)
 	}
 }
@@ -170,13 +171,13 @@ func TestPublishConformanceAfterKeyRotation(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	count, err := client.PublishConformance(t.Context(), network.author(), keys)
+	count, err := admin.PublishConformance(t.Context(), network.author(), keys)
 	if err != nil || count < int(risk.Kinds)-1 || network.countListings(t, 1) != count {
 		t.Fatalf("%d vectors are listed, and %d listings are current (%v)", count, network.countListings(t, 1), err)
 	}
 	keys = network.newKey(t)
 	for range 2 {
-		if newCount, err := client.PublishConformance(t.Context(), network.author(), keys); err != nil || newCount != count || network.countListings(t, 1) != 0 || network.countListings(t, 2) != count {
+		if newCount, err := admin.PublishConformance(t.Context(), network.author(), keys); err != nil || newCount != count || network.countListings(t, 1) != 0 || network.countListings(t, 2) != count {
 			t.Errorf("%d vectors are listed, and %d listings are current under the old key and %d under the new key (%v)", newCount, network.countListings(t, 1), network.countListings(t, 2), err)
 		}
 	}

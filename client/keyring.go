@@ -62,6 +62,9 @@ func NewKeyring(in *apiv1.KeyringResponse) (*Keyring, error) {
 	return k, k.useCodes(in.InstitutionCodes)
 }
 
+// Ring returns the keys that turn identifiers into tokens.
+func (k *Keyring) Ring() *token.Keyring { return k.ring }
+
 // Keyring returns the token keys in use. It fetches them once, from one of our institution's nodes: the
 // node that the caller selected, or else the profile's node.
 func (c *Client) Keyring(ctx context.Context) (*Keyring, error) {
@@ -187,9 +190,9 @@ func (k *Keyring) makeSubject(
 
 // newestEpochToken returns the token of one identifier under the newest epoch.
 func (k *Keyring) newestEpochToken(kind risk.Kind, raw string) (risk.TokenLookup, error) {
-	s, err := normaliseListed(kind, raw)
+	s, err := NormaliseListed(kind, raw)
 	if err != nil {
-		return risk.TokenLookup{}, asFieldError(err)
+		return risk.TokenLookup{}, AsFieldError(err)
 	}
 	return k.ring.ListSubject(s), nil
 }
@@ -218,11 +221,11 @@ func (k *Keyring) ListingToken(kind risk.Kind, raw string) (risk.TokenLookup, er
 
 // exactTokens returns the tokens of the identifier itself, without its wider scopes.
 func (k *Keyring) exactTokens(kind risk.Kind, raw string) ([]*apiv1.AskedListing, error) {
-	s, err := normaliseListed(kind, raw)
+	s, err := NormaliseListed(kind, raw)
 	if err != nil { // the first release may have accepted and listed this value
 		legacy, legacyErr := token.NormaliseLegacy(kind, raw)
 		if legacyErr != nil {
-			return nil, asFieldError(err)
+			return nil, AsFieldError(err)
 		}
 		s = legacy
 	}
@@ -236,8 +239,8 @@ func toRequestTokens(lookups []risk.TokenLookup) (tokens []*apiv1.AskedListing) 
 	return tokens
 }
 
-// asFieldError formats a local validation error as just "field: text".
-func asFieldError(err error) error {
+// AsFieldError formats a local validation error as just "field: text".
+func AsFieldError(err error) error {
 	if refusal, ok := errors.AsType[*risk.Error](err); ok && refusal.Field != "" {
 		return &invalidFieldError{refusal}
 	}
@@ -258,7 +261,7 @@ func (e *invalidFieldError) Chinese() string {
 
 // widerTokens returns the additional tokens that a check looks up, such as those of enclosing IP prefixes.
 func (k *Keyring) widerTokens(kind risk.Kind, raw string) ([]risk.TokenLookup, error) {
-	s, err := normaliseListed(kind, raw)
+	s, err := NormaliseListed(kind, raw)
 	if err != nil {
 		return nil, err
 	}

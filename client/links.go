@@ -167,7 +167,7 @@ func (c *Client) newLinkItem(
 	copy(content.Token[:], request.Merchant.GetToken())
 	data, err := content.Encode()
 	if err != nil {
-		return item, body, asFieldError(err)
+		return item, body, AsFieldError(err)
 	}
 	body = risk.NewBody(data)
 	item.Kind = risk.KindMerchant
@@ -221,7 +221,7 @@ func (list *CreditCodes) add(keys *Keyring, row Row, merchantColumn, companyColu
 	if err = errors.Join(err, companyErr); err != nil {
 		list.Unreadable++
 		if list.Unreadable == 1 { // keep only the first error
-			list.FirstError = problem.Errorf("line %d: %w", row.Line, asFieldError(err))
+			list.FirstError = problem.Errorf("line %d: %w", row.Line, AsFieldError(err))
 		}
 		return
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/loop"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/token"
 )
 
 // ListingOutcomes holds the per-listing results of one or more commands.
@@ -47,7 +48,7 @@ func SendInCommands(
 	var draftErr error
 	for batch := range slices.Chunk(ids, maxItems) {
 		receipt, err := send(batch)
-		if isAddedToDraft(err) {
+		if IsAddedToDraft(err) {
 			draftErr = err // saved for cosigning; later commands join the same draft
 			continue
 		}
@@ -91,7 +92,7 @@ func (c *Client) LookupReporters(ctx context.Context, ids ...risk.ListingID) (re
 				return nil, err
 			}
 			if len(batchReporters) != len(batch) {
-				return nil, errReporterCount
+				return nil, ErrReporterCount
 			}
 			unknownIndex = slices.Index(batchReporters, "")
 			if unknownIndex < 0 {
@@ -152,4 +153,41 @@ func SendFinding(
 	}
 	receipt, err := to.Do(ctx, p, nil, nil)
 	return receipt, errors.Join(err, firstRefusal(receipt, listings))
+}
+
+// ListingsOfSubject is like [Client.Listings], but takes a normalised identifier.
+func (c *Client) ListingsOfSubject(ctx context.Context, keys *Keyring, s token.Subject) (all []*apiv1.Listing, err error) {
+	for batch := range slices.Chunk(toRequestTokens(keys.ring.ExactTokens(s)), risk.MaxLiveEpochs) {
+		list, err := c.listings(ctx, &apiv1.ListingsRequest{Kind: s.Kind.String(), Tokens: batch})
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, list...)
+	}
+	return all, nil
+}
+
+// WaitForListedState repeats a check at one node until the answer's Listed equals wantListed. It
+// returns the time of that answer.
+func (c *Client) WaitForListedState(ctx context.Context, address string, in *apiv1.CheckRequest, wantListed bool) (time.Time, error) {
+	conn, err := c.Conn(address)
+	if err != nil {
+		return time.Time{}, err
+	}
+	for {
+		answer, err := apiv1.NewChecksClient(conn).Check(ctx, in)
+		switch {
+		case err == nil && answer.Listed == wantListed:
+			return time.Now(), nil
+		case err == nil:
+			in.MinSize = answer.Size + 1 // another command came first; wait for the next
+		case !retryable(err):
+			return time.Time{}, wrapCallError(address, err)
+		case !loop.Pause(ctx, time.Millisecond):
+			return time.Time{}, ctx.Err()
+		}
+		if ctx.Err() != nil {
+			return time.Time{}, ctx.Err()
+		}
+	}
 }

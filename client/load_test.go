@@ -3,7 +3,6 @@ package client_test
 import (
 	"crypto/tls"
 	"fmt"
-	"io"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -12,24 +11,24 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/load"
 	"github.com/risknet/risknet/internal/testkit/await"
 	"github.com/risknet/risknet/risk"
-	"github.com/risknet/risknet/rules"
 )
 
 func TestLoadRunCountsAnswersInEachMode(t *testing.T) {
 	p := newPKI(t)
 	n := p.startNode(t, map[string]bool{tokenOf(t, risk.KindDevice, "risknet-bench-listed-0"): true})
 	n.keyring = keyringResponse(1, &apiv1.Scope{Family: 1, Length: 32})
-	for _, mode := range client.LoadModes {
+	for _, mode := range load.Modes {
 		c := dialNode(t, p, n.address, "")
-		load, got := client.Load{Mode: mode, Duration: 150 * time.Millisecond, Subjects: 6, Hits: 0.5}, client.LoadResult{}
+		config, got := load.Config{Mode: mode, Duration: 150 * time.Millisecond, Subjects: 6, Hits: 0.5}, load.Result{}
 		await.Condition(t, mode+" has answers", func() bool {
 			var err error
-			if got, err = c.Load(t.Context(), load); err != nil {
+			if got, err = load.Run(t.Context(), c, config); err != nil {
 				t.Fatal(err)
 			}
-			load.Duration *= 2 // a busy machine may need longer to complete a check
+			config.Duration *= 2 // a busy machine may need longer to complete a check
 			return got.Checks > 0
 		})
 		if got.Checks == 0 || got.Errors != 0 || got.Seconds < 0.1 || got.Percentile(99) < got.Percentile(50) || got.Percentile(50) <= 0 {
@@ -56,38 +55,9 @@ func TestServerUseReadsCheckCountFromMetrics(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer c.Close()
-	if got, err := c.ServerUse(t.Context()); err != nil || got.Checks != 42 {
+	if got, err := load.ReadServerUse(t.Context(), c); err != nil || got.Checks != 42 {
 		t.Errorf("got %+v (%v)", got, err)
 	}
-}
-
-func TestBenchmarkRulesCompile(t *testing.T) {
-	for _, n := range []int{1, 100, risk.MaxRules} {
-		program, err := rules.Compile(client.BenchRules(n))
-		if err != nil {
-			t.Fatalf("%d rules: %v", n, err)
-		}
-		if len(program.Rules()) != n {
-			t.Errorf("%d rules instead of %d", len(program.Rules()), n)
-		}
-	}
-}
-
-func TestBenchValuesReturnsRequestedCount(t *testing.T) {
-	text, err := io.ReadAll(client.BenchValues(1000, time.Unix(1, 0)))
-	if err != nil || strings.Count(string(text), "\n") != 1000 {
-		t.Errorf("%d lines (%v)", strings.Count(string(text), "\n"), err)
-	}
-}
-
-func FuzzMetrics(f *testing.F) {
-	f.Add("risknet_checks_total{a=\"b\"} 1\nrisknet_checks_total 2 1700000000\n")
-	f.Add("risknet_checks_total }\n")
-	f.Fuzz(func(t *testing.T, text string) {
-		if n, err := client.SumMetric(strings.NewReader(text), "risknet_checks_total"); err != nil && n != 0 {
-			t.Fatalf("got sum %g with error %v, want sum 0", n, err)
-		}
-	})
 }
 
 func BenchmarkCheckFile(b *testing.B) {
@@ -121,24 +91,5 @@ func BenchmarkImport(b *testing.B) {
 	got := importText(b, nil, risk.KindIP, text.String(), client.RowOptions{Format: client.FormatValues})
 	if got.err != nil {
 		b.Fatal(got.err)
-	}
-}
-
-func TestLoadRunCountsInvalidAnswersAsErrors(t *testing.T) {
-	root := make([]byte, 32)
-	data, err := (&apiv1.CheckBatchResponse{Checks: []*apiv1.CheckResponse{
-		{Advice: "allow"}, // invalid, because no root hash has been sent yet
-		{Advice: "allow", Root: root, Listed: true, Size: 1 << 40, Reasons: []*apiv1.Reason{{Text: "x"}}},
-		{Advice: "deny", Root: root, Error: "currency: XXX is none"},
-		{Root: root}, {Advice: "allow"}, {},
-	}}).MarshalVT()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if checks, errs, err := client.CountAnswers(data); checks != 6 || errs != 4 || err != nil {
-		t.Errorf("got %d answers and %d errors (%v), want 6 and 4", checks, errs, err)
-	}
-	if _, _, err := client.CountAnswers(data[:len(data)-1]); err == nil {
-		t.Error("a truncated message was accepted")
 	}
 }

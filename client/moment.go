@@ -125,3 +125,6 @@ func ParseLocalTime(text string) (millis int64, zone string, err error) {
 	}
 	return span.first, zone, err
 }
+
+// SetTime sets the time at which the report is made, and keeps its time zone.
+func (r *Report) SetTime(now time.Time) { r.now = now.In(r.now.Location()) }

@@ -45,7 +45,7 @@ func TestCurrencySignMatchesCurrency(t *testing.T) {
 		amount, currency string
 		isAccepted       bool
 	}{{"$5", "CNY", false}, {"$5", "HKD", true}, {"€5", "USD", false}, {"￥5", "CNY", true}, {"5元", "USD", false}, {"5", "THB", true}, {"THB 5", "THB", true}, {"THB 5", "CNY", false}} {
-		if err := validateCurrencySymbol(c.amount, c.currency); (err == nil) != c.isAccepted {
+		if err := ValidateCurrencySymbol(c.amount, c.currency); (err == nil) != c.isAccepted {
 			t.Errorf("%s in %s: got %v", c.amount, c.currency, err)
 		}
 	}

@@ -14,6 +14,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/admin"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -197,9 +198,9 @@ func TestRepublishExtendsSurvivingListings(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		got, err := client.Republish(t.Context(), n.author(), []client.LostCommand{{Leaf: lostLeaf, Signed: signed}})
+		got, err := admin.Republish(t.Context(), n.author(), []admin.LostCommand{{Leaf: lostLeaf, Signed: signed}})
 		l, loadErr := risk.LoadListing(n, survivor)
-		if err != nil || loadErr != nil || got != (client.RepublishResult{Accepted: 1, NotSendable: 1}) || l.Item.Expiry != p.Expiry {
+		if err != nil || loadErr != nil || got != (admin.RepublishResult{Accepted: 1, NotSendable: 1}) || l.Item.Expiry != p.Expiry {
 			t.Errorf("%+v, %v; the listing is %+v, %v", got, err, l, loadErr)
 		}
 	})

@@ -11,6 +11,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/load"
 )
 
 // slowOnce has a node take a millisecond for a check, and hang for a second in the
@@ -27,10 +28,10 @@ func slowOnce(n *fakeNode) {
 }
 
 func TestALoadSeesWhatItDidNotAskWhileTheNodeHung(t *testing.T) {
-	load := client.Load{Mode: "stream", Duration: 4 * time.Second, Subjects: 1, Callers: 1, Streams: 1}
+	config := load.Config{Mode: "stream", Duration: 4 * time.Second, Subjects: 1, Callers: 1, Streams: 1}
 	runWithNodes(t, 1, func(t *testing.T, w *fakeNodes) {
 		slowOnce(w.nodes[0])
-		got, err := w.client().Load(t.Context(), load)
+		got, err := load.Run(t.Context(), w.client(), config)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -38,17 +39,17 @@ func TestALoadSeesWhatItDidNotAskWhileTheNodeHung(t *testing.T) {
 			t.Errorf("p99 as measured %s, p90 corrected %d us", measured, corrected)
 		}
 	})
-	for _, mode := range client.LoadModes {
+	for _, mode := range load.Modes {
 		t.Run(mode, func(t *testing.T) {
 			runWithNodes(t, 1, func(t *testing.T, w *fakeNodes) {
 				slowOnce(w.nodes[0])
-				one := load
+				one := config
 				one.Mode, one.Rate, one.Callers = mode, 200, 2000
 				if mode == "batch" {
 					one.Rate = 1000
 				}
 				one.Asker = client.AskerConfig{AnswerWithin: 5 * time.Second, Timeout: 10 * time.Second, Streams: 1}
-				got, err := w.client().Load(t.Context(), one)
+				got, err := load.Run(t.Context(), w.client(), one)
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -70,7 +71,7 @@ func TestALoadCountsWhatWasRefusedOrCameTooLate(t *testing.T) {
 			time.Sleep(50 * time.Millisecond)
 			return nil
 		})
-		got, err := w.client().Load(t.Context(), client.Load{Mode: "unary", Duration: time.Second, Subjects: 1, Callers: 2, Rate: 100})
+		got, err := load.Run(t.Context(), w.client(), load.Config{Mode: "unary", Duration: time.Second, Subjects: 1, Callers: 2, Rate: 100})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -80,8 +81,8 @@ func TestALoadCountsWhatWasRefusedOrCameTooLate(t *testing.T) {
 		w.nodes[0].setBeforeAnswer(func(context.Context, *apiv1.CheckRequest) error {
 			return status.Error(codes.ResourceExhausted, "too many checks")
 		})
-		for _, mode := range client.LoadModes {
-			got, err := w.client().Load(t.Context(), client.Load{Mode: mode, Duration: time.Second, Subjects: 1, Rate: 640})
+		for _, mode := range load.Modes {
+			got, err := load.Run(t.Context(), w.client(), load.Config{Mode: mode, Duration: time.Second, Subjects: 1, Rate: 640})
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -6,13 +6,14 @@ import (
 	"testing"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/client/listfile"
 )
 
 func TestOrderNumberNormalisation(t *testing.T) {
 	for text, want := range map[string]string{"4200001": "4200001", "'4200001": "4200001", "`4200001": "4200001", `="4200001"`: "4200001", "４２００００１": "4200001",
 		"4200001.0": "4200001", " T-1 ": "T-1", "-": "", "null": "", "0": "", "无": "", "/": "", "——": "", "1E5X": "1E5X",
 		"4200002817202612231234567890": "4200002817202612231234567890", "1000000000000000000": "1000000000000000000", "A4200002817202610000000000000": "A4200002817202610000000000000"} {
-		if got, err := parseOrderNumber(text); err != nil || got != want {
+		if got, err := listfile.ParseOrderNumber(text); err != nil || got != want {
 			t.Errorf("%q: got %q (%v), want %q", text, got, err, want)
 		}
 	}
@@ -21,7 +22,7 @@ func TestOrderNumberNormalisation(t *testing.T) {
 // A spreadsheet keeps 15 digits, so thousands of payments have the same rounded number.
 func TestRoundedOrderNumberIsRefused(t *testing.T) {
 	for _, text := range []string{"4.20000E+27", "4200002817202610000000000000", "'4200002817202610000000000000", "４２００００２８１７２０２６１０００００００００００００", "42000028172026100000.0", "42000028172026100000"} {
-		if got, err := parseOrderNumber(text); err == nil || !strings.Contains(err.Error(), "rounded") {
+		if got, err := listfile.ParseOrderNumber(text); err == nil || !strings.Contains(err.Error(), "rounded") {
 			t.Errorf("%q: got %q, %v", text, got, err)
 		}
 		if _, err := OrderNumber(text); err == nil || !strings.Contains(err.Error(), "copy the whole number from the payment") {

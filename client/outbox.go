@@ -239,7 +239,7 @@ func (run *importRun) send(command *pendingCommand) {
 	run.mu.Unlock()
 	run.group.Go(func() error {
 		receipt, err := sendItems(run.ctx, run.To, command.items, command.bodies)
-		if isAddedToDraft(err) { // saved as a draft; later commands join the same draft
+		if IsAddedToDraft(err) { // saved as a draft; later commands join the same draft
 			run.mu.Lock()
 			run.addedToDraftErr = err
 			run.mu.Unlock()

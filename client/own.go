@@ -42,7 +42,7 @@ func (c *Client) ChangeOwnRules(ctx context.Context, call *apiv1.OwnRulesCall) (
 	}
 	request := &apiv1.ChangeOwnRulesRequest{
 		Call:      data,
-		Key:       publicKey(keys[0].Public().(ed25519.PublicKey)).ID().String(),
+		Key:       PublicKeyOf(keys[0].Public().(ed25519.PublicKey)).ID().String(),
 		Signature: signature,
 	}
 	return query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.OwnRulesStatus, error) {

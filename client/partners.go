@@ -22,7 +22,7 @@ import (
 // OrderNumber normalises an order number pasted from a spreadsheet or chat, so that both
 // institutions refer to the same order.
 func OrderNumber(text string) (string, error) {
-	number, err := parseOrderNumber(text)
+	number, err := listfile.ParseOrderNumber(text)
 	switch trimmed := strings.TrimSpace(text); {
 	case trimmed != "" && strings.Trim(trimmed, "#") == "":
 		return "", problem.Errorf("order: %q is how a spreadsheet shows a number in a narrow column; widen the column and copy the number again", text)
@@ -243,16 +243,6 @@ func (c *Client) WithdrawConcededHolds(
 		err = nil
 	}
 	return out, err
-}
-
-// parseOrderNumber normalises a transaction ID, so that it matches across files. It rejects a number
-// that a spreadsheet has rounded, because many payments would share it.
-func parseOrderNumber(text string) (string, error) {
-	number := listfile.NormaliseOrderNumber(text)
-	if listfile.IsRounded(number) {
-		return "", problem.Errorf("transaction_id: %q was rounded by a spreadsheet; save the column as text", text)
-	}
-	return number, nil
 }
 
 // RefusePersonalOrderNumber returns an error if an order number is an identity number, phone number

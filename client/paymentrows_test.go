@@ -3,6 +3,8 @@ package client
 import (
 	"strings"
 	"testing"
+
+	"github.com/risknet/risknet/client/listfile"
 )
 
 func TestRefundsAndPlaceholdersInAFileOfChecks(t *testing.T) {
@@ -40,7 +42,7 @@ func TestPlaceholdersInAnyPayerColumn(t *testing.T) {
 		"payer.card=6222****1234": false, "payer.device=null": false, "payee.email=none@none.com": false,
 	} {
 		field, value, _ := strings.Cut(text, "=")
-		if got := isPayerPlaceholder(field, value); got != want {
+		if got := listfile.IsPayerPlaceholder(field, value); got != want {
 			t.Errorf("%s: got %t, want %t", text, got, want)
 		}
 	}

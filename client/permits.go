@@ -39,7 +39,7 @@ func (c *Client) CheckPermit(
 ) (*apiv1.CheckPermitResponse, error) {
 	subject, err := token.Normalise(risk.KindMerchant, merchant)
 	if err != nil {
-		return nil, asFieldError(err)
+		return nil, AsFieldError(err)
 	}
 	keys, err := c.Keyring(ctx)
 	if err != nil {
@@ -87,7 +87,7 @@ func acquirerPrefix(s token.Subject) string {
 func FindAcquirer(directory *risk.InstitutionCodes, name string) (string, error) {
 	code, err := token.NormaliseCode(1<<risk.KindMerchant, name)
 	if err != nil {
-		return "", problem.Errorf("acquirer: %w", asFieldError(err))
+		return "", problem.Errorf("acquirer: %w", AsFieldError(err))
 	}
 	index := directory.Find(1<<risk.KindMerchant, code)
 	if index < 0 {

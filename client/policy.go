@@ -208,7 +208,7 @@ func sendRaise(ctx context.Context, sender Sender, steps []risk.Params) (receipt
 		switch {
 		case err == nil:
 			hasChanged = true
-		case isAddedToDraft(err), isDoneAlready && i < len(steps)-1:
+		case IsAddedToDraft(err), isDoneAlready && i < len(steps)-1:
 		case hasChanged && !isDoneAlready:
 			return nil, problem.Errorf("raise: stopped after %d of %d steps; run the same command again to continue: %w", i, len(steps), err)
 		default:

@@ -21,6 +21,6 @@ func (c *Client) PreviewIdentifier(ctx context.Context, kind risk.Kind, raw stri
 	if err != nil {
 		return nil, err
 	}
-	request, _ := question.request(keys, nil)
+	request, _ := question.Request(keys, nil)
 	return c.PreviewAdvice(ctx, request.Subjects[0])
 }

@@ -214,10 +214,11 @@ func LoadPublicKey(path string) (risk.PublicKey, error) {
 	if err != nil {
 		return risk.PublicKey{}, err
 	}
-	return publicKey(key), nil
+	return PublicKeyOf(key), nil
 }
 
-func publicKey(key ed25519.PublicKey) risk.PublicKey {
+// PublicKeyOf converts a key to the form that the ledger records.
+func PublicKeyOf(key ed25519.PublicKey) risk.PublicKey {
 	return risk.PublicKey{Algorithm: risk.Ed25519, Bytes: [ed25519.PublicKeySize]byte(key)}
 }
 

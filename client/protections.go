@@ -46,9 +46,9 @@ type ProtectionSubject struct {
 func Protect(
 	ctx context.Context, to Sender, keys *Keyring, p ProtectionSubject,
 ) (id string, receipt *apiv1.Receipt, err error) {
-	normalised, err := normaliseListed(p.Kind, p.Value)
+	normalised, err := NormaliseListed(p.Kind, p.Value)
 	if err != nil {
-		return "", nil, asFieldError(err)
+		return "", nil, AsFieldError(err)
 	}
 	subject := keys.ring.ListSubject(normalised)
 	content := risk.ProtectionBody{
@@ -60,12 +60,12 @@ func Protect(
 	}
 	data, err := content.Encode()
 	if err != nil {
-		return "", nil, asFieldError(err)
+		return "", nil, AsFieldError(err)
 	}
 	body := risk.NewBody(data)
 	item := risk.Item{Op: risk.ItemProtect, Kind: subject.Kind, Scope: subject.Scope, Expiry: p.Until.UnixMilli(), Commitment: body.Commit()}
 	if err := risk.CheckProtect(&item, wallclock.Now().UnixMilli()); err != nil {
-		return "", nil, asFieldError(err)
+		return "", nil, AsFieldError(err)
 	}
 	receipt, err = to.Do(ctx, &risk.Protect{}, []risk.Item{item}, []risk.Body{body})
 	if err != nil {

@@ -63,7 +63,7 @@ var paymentFields = map[string]func(*apiv1.Payment, string) error{
 		return setText(&p.TransactionId, listfile.NormaliseOrderNumber(v), risk.MaxNameBytes)
 	},
 	"time":           func(p *apiv1.Payment, v string) error { return parseInto(&p.TimeMs, v, parseLocalTime) },
-	"amount":         func(p *apiv1.Payment, v string) error { return parseInto(&p.Amount, v, AmountUnit("").parseMinor) },
+	"amount":         func(p *apiv1.Payment, v string) error { return parseInto(&p.Amount, v, AmountUnit("").ParseMinor) },
 	"amount_decimal": func(p *apiv1.Payment, v string) error { return setText(&p.AmountDecimal, v, risk.MaxNameBytes) },
 	"currency": func(p *apiv1.Payment, v string) error {
 		return setISOCode(&p.Currency, v, risk.IsCurrency, errCurrency)
@@ -90,17 +90,9 @@ var paymentFields = map[string]func(*apiv1.Payment, string) error{
 		return err
 	},
 	"is_refund": func(p *apiv1.Payment, v string) (err error) {
-		p.Refund, err = parseRefundMark(v)
+		p.Refund, err = listfile.ParseRefundMark(v)
 		return err
 	},
-}
-
-// parseRefundMark reads the cell that says whether a row is a refund.
-func parseRefundMark(text string) (bool, error) {
-	if isRefund, ok := listfile.ParseYesNo(text); ok {
-		return isRefund, nil
-	}
-	return false, problem.Errorf("%.40q is not true or false; if the column is not a refund indicator, leave it out with --column TITLE=-", mask.Text(text))
 }
 
 // negativeAmountError refuses to guess that a row is a refund, because a statement also writes payments with a minus.
@@ -130,24 +122,6 @@ func setISOCode(into *string, text string, isValid func(string) bool, errInvalid
 	return nil
 }
 
-// subjectField is a parsed field name such as payee.account: a role in the payment, and a kind of
-// identifier.
-type subjectField struct {
-	role string
-	kind risk.Kind
-}
-
-var subjectFields = func() map[string]subjectField {
-	fields := map[string]subjectField{}
-	for _, kind := range risk.AllKinds() {
-		fields[kind.String()] = subjectField{"", kind}
-		for role := risk.Role(1); role < risk.Roles; role++ {
-			fields[role.String()+"."+kind.String()] = subjectField{role.String(), kind}
-		}
-	}
-	return fields
-}()
-
 // QuestionFields returns the field names of a check, for use in column mappings. They include the
 // payment fields, the identifier kinds (such as ip), and the role-qualified kinds (such as
 // payee.account).
@@ -157,7 +131,7 @@ func QuestionFields() []string {
 	for _, kind := range risk.AllKinds() {
 		fields = append(fields, kind.String())
 	}
-	for field := range subjectFields {
+	for field := range listfile.SubjectFields {
 		if strings.Contains(field, ".") {
 			roles = append(roles, field)
 		}
@@ -166,15 +140,15 @@ func QuestionFields() []string {
 	return append(fields, roles...)
 }
 
-// parse normalises an identifier. If the identifier is invalid, the result contains the error.
-func (f subjectField) parse(text string) questionSubject {
-	subject, err := token.Normalise(f.kind, text)
-	parsed := questionSubject{role: f.role, subject: subject}
+// parseSubjectField normalises an identifier. If the identifier is invalid, the result contains the error.
+func parseSubjectField(f listfile.SubjectField, text string) questionSubject {
+	subject, err := token.Normalise(f.Kind, text)
+	parsed := questionSubject{role: f.Role, subject: subject}
 	if err != nil {
-		parsed.subject, _ = cardWithoutLuhn(f.kind, text, err)
-		parsed.subject.Kind = f.kind
-		parsed.err = asFieldError(err)
-		parsed.invalidReason = strings.TrimPrefix(parsed.err.Error(), f.kind.String()+": ")
+		parsed.subject, _ = cardWithoutLuhn(f.Kind, text, err)
+		parsed.subject.Kind = f.Kind
+		parsed.err = AsFieldError(err)
+		parsed.invalidReason = strings.TrimPrefix(parsed.err.Error(), f.Kind.String()+": ")
 	}
 	return parsed
 }
@@ -184,11 +158,11 @@ func (f subjectField) parse(text string) questionSubject {
 // is then at least as strict as the rule set's advice for errors. [Question.Validate] returns an
 // error if all identifiers are invalid.
 func (q *Question) SetLenient(field, text string) error {
-	f, ok := subjectFields[field]
+	f, ok := listfile.SubjectFields[field]
 	if !ok {
 		return q.Set(field, text)
 	}
-	q.subjects = append(q.subjects, f.parse(text))
+	q.subjects = append(q.subjects, parseSubjectField(f, text))
 	return nil
 }
 
@@ -198,8 +172,8 @@ func (q *Question) Set(field, text string) error {
 	if text == "" {
 		return nil
 	}
-	if f, ok := subjectFields[field]; ok {
-		parsed := f.parse(text)
+	if f, ok := listfile.SubjectFields[field]; ok {
+		parsed := parseSubjectField(f, text)
 		if !parsed.mayBeListed() {
 			return parsed.parseError()
 		}
@@ -221,7 +195,7 @@ func (q *Question) Set(field, text string) error {
 	}
 	err := set(q.Payment, text)
 	if field == "amount" && q.Amounts != "" {
-		err = parseInto(&q.Payment.Amount, text, q.Amounts.parseMinor)
+		err = parseInto(&q.Payment.Amount, text, q.Amounts.ParseMinor)
 	}
 	if err != nil {
 		err = listfile.AddFieldName(field, err)
@@ -243,7 +217,7 @@ func (q *Question) Validate() error {
 	case len(q.subjects) > 0 && !slices.ContainsFunc(q.subjects, mayBeListed):
 		return q.subjects[0].parseError()
 	}
-	return q.Amounts.validateCurrency(q.Payment)
+	return q.Amounts.ValidateCurrency(q.Payment)
 }
 
 // maxAgeMillis returns MaxAge in milliseconds. It rounds up, because zero would make the node use
@@ -256,9 +230,9 @@ func (q *Question) maxAgeMillis() int64 {
 	return millis
 }
 
-// request returns the message for a node, with the tokens of all identifiers. scratch is a buffer
+// Request returns the message for a node, with the tokens of all identifiers. scratch is a buffer
 // for tokens, and is returned for reuse. It may be nil.
-func (q *Question) request(k *Keyring, scratch []risk.TokenLookup) (*apiv1.CheckRequest, []risk.TokenLookup) {
+func (q *Question) Request(k *Keyring, scratch []risk.TokenLookup) (*apiv1.CheckRequest, []risk.TokenLookup) {
 	in := &apiv1.CheckRequest{
 		Payment:       q.Payment,
 		MinSize:       q.MinSize,
@@ -298,7 +272,7 @@ func (c *Client) Check(ctx context.Context, q *Question) (*apiv1.CheckResponse, 
 	deadline := time.Now().Add(retryTimeout)
 	for wait := minRetryPause; ; wait = nextWait(wait) {
 		var answer *apiv1.CheckResponse
-		in, _ := q.request(keys, nil)
+		in, _ := q.Request(keys, nil)
 		err := c.Ask(ctx, func(ctx context.Context, conn grpc.ClientConnInterface) (err error) {
 			answer, err = c.checkOnce(ctx, conn, q, in)
 			return err
@@ -413,3 +387,6 @@ func (q *Question) explainRefusal(err error) error {
 type unlistedCardError struct{ *invalidFieldError }
 
 func (e unlistedCardError) Unwrap() error { return e.refusal }
+
+// Identifier returns the normalised raw identifier of the subject at index i.
+func (q *Question) Identifier(i int) string { return q.subjects[i].subject.Value }

@@ -245,14 +245,14 @@ func SourceOf(path string) string {
 // never returns it, so the sync of a file lifts none of them.
 const SingleReportsSource = "single/reports"
 
-// unnamedOrigin is the origin of our unmarked reports.
-var unnamedOrigin = risk.Origin{Kind: risk.OriginOwn}
+// UnnamedOrigin is the origin of our unmarked reports.
+var UnnamedOrigin = risk.Origin{Kind: risk.OriginOwn}
 
 // currentOriginByFormer maps a list's former origins to its current origin.
 type currentOriginByFormer map[risk.Origin]risk.Origin
 
-// sourceMarks returns the marks of a reporter's list under all open keys, the newest first.
-func sourceMarks(keys *Keyring, reporter risk.ID, source string) []risk.ID {
+// SourceMarks returns the marks of a reporter's list under all open keys, the newest first.
+func SourceMarks(keys *Keyring, reporter risk.ID, source string) []risk.ID {
 	return keys.ring.Marks(reporter.String() + "/" + source)
 }
 
@@ -260,11 +260,11 @@ func sourceMarks(keys *Keyring, reporter risk.ID, source string) []risk.ID {
 // origin. Marks are keyed hashes and change when the key is rotated, so older marks are recorded in
 // run.sources.
 func (run *importRun) markSource() {
-	if run.Source == "" || run.Keys == nil || run.Template.Item.Origin != unnamedOrigin {
+	if run.Source == "" || run.Keys == nil || run.Template.Item.Origin != UnnamedOrigin {
 		return
 	}
 	run.sources = currentOriginByFormer{}
-	marks := sourceMarks(run.Keys, run.Reporter, run.Source)
+	marks := SourceMarks(run.Keys, run.Reporter, run.Source)
 	current := risk.Origin{Kind: risk.OriginOwn, Ref: marks[0]}
 	for _, mark := range marks[1:] {
 		run.sources[risk.Origin{Kind: risk.OriginOwn, Ref: mark}] = current
@@ -272,7 +272,7 @@ func (run *importRun) markSource() {
 	// An import of merchant inspections must not end unmarked reports, which come from other lists.
 	// A single report must not count as a repeat of an unmarked one, which a sync can lift.
 	if run.Template.inspections == nil && run.Source != SingleReportsSource {
-		run.sources[unnamedOrigin] = current
+		run.sources[UnnamedOrigin] = current
 	}
 	run.Template.Item.Origin = current
 }

@@ -360,17 +360,17 @@ func (r *Report) subject() (token.Subject, error) {
 		s, err = card, explainRoundedCard(card, r.cardWithoutLuhnErr)
 	}
 	if err != nil {
-		return s, asFieldError(err)
+		return s, AsFieldError(err)
 	}
 	if r.Anybody {
 		return s, nil
 	}
-	return s, refuseBroadIdentifier(s)
+	return s, RefuseBroadIdentifier(s)
 }
 
-// refuseBroadIdentifier returns an error if an identifier covers many subjects, because a listing would
+// RefuseBroadIdentifier returns an error if an identifier covers many subjects, because a listing would
 // affect all of them.
-func refuseBroadIdentifier(s token.Subject) error {
+func RefuseBroadIdentifier(s token.Subject) error {
 	why := token.WhyNonIdentifying(s)
 	switch {
 	case why != token.Identifying:
@@ -398,7 +398,7 @@ func (r *Report) makeListing(s token.Subject, asked risk.TokenLookup, plain risk
 	content.PlainToken = plain
 	content.Epoch = asked.Epoch
 	if content.Action == 0 {
-		content.Action = defaultAdvice(it.List, it.Level)
+		content.Action = DefaultAdvice(it.List, it.Level)
 	}
 	if err := r.protectVictim(&content); err != nil {
 		return it, risk.Body{}, err
@@ -413,11 +413,11 @@ func (r *Report) makeListing(s token.Subject, asked risk.TokenLookup, plain risk
 	}
 	content.Note, content.NoteZH = r.cutNote(content.Note), r.cutNote(content.NoteZH)
 	if err := risk.CheckPublish(&it, r.now.UnixMilli()); err != nil {
-		return it, risk.Body{}, asFieldError(err)
+		return it, risk.Body{}, AsFieldError(err)
 	}
 	data, err := content.Encode()
 	if err != nil {
-		return it, risk.Body{}, asFieldError(err)
+		return it, risk.Body{}, AsFieldError(err)
 	}
 	if r.isDryRun {
 		return it, risk.Body{Data: data}, nil
@@ -427,8 +427,8 @@ func (r *Report) makeListing(s token.Subject, asked risk.TokenLookup, plain risk
 	return it, body, nil
 }
 
-// defaultAdvice returns the advice to use if the reporter specified none.
-func defaultAdvice(list risk.List, level risk.Level) risk.Advice {
+// DefaultAdvice returns the advice to use if the reporter specified none.
+func DefaultAdvice(list risk.List, level risk.Level) risk.Advice {
 	switch {
 	case list == risk.ListWatch:
 		return risk.Observe
@@ -606,4 +606,13 @@ func commentStart(line []byte) int {
 		}
 	}
 	return -1
+}
+
+// Listing returns the item and the body that publish the report. Unlike an import, it ignores existing listings.
+func (r *Report) Listing(keys *Keyring) (risk.Item, risk.Body, error) {
+	subject, err := r.subject()
+	if err != nil {
+		return risk.Item{}, risk.Body{}, err
+	}
+	return r.makeListing(subject, keys.ring.ListSubject(subject), keys.plainToken(subject))
 }

@@ -5,8 +5,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-
-	"github.com/risknet/risknet/risk"
 )
 
 func TestSealingKeyIsAddedToProfile(t *testing.T) {
@@ -63,19 +61,5 @@ func TestUnpublishedSealingKeyIsReused(t *testing.T) {
 	other := &Profile{}
 	if _, _, err := other.AddSealingKey(file, nil); err == nil || fileExists(filepath.Join(dir, "acme-3.seal")) {
 		t.Errorf("%v: an orphaned key file was left behind", err)
-	}
-}
-
-func TestComplaintReceiptIsParsedWithAnySeparators(t *testing.T) {
-	digits, id := NewComplaintReceipt()
-	for _, text := range []string{digits, ReceiptText(digits), " " + strings.ToUpper(ReceiptText(digits)) + "\n", strings.ReplaceAll(ReceiptText(digits), "-", " ")} {
-		if got, err := ParseReceipt(text); err != nil || got != id {
-			t.Errorf("%q: got %v, %v", text, got, err)
-		}
-	}
-	for _, text := range []string{"", "12", digits + "0", strings.Repeat("g", 32)} {
-		if got, err := ParseReceipt(text); err == nil || got != (risk.ID{}) {
-			t.Errorf("%q is accepted", text)
-		}
 	}
 }

@@ -108,9 +108,9 @@ func (p *Profile) addDefaultSealingKey(dir string) {
 	}
 }
 
-// sealingKeys loads the profile's private encryption keys. It skips unreadable files, and fails
+// LoadSealingKeys loads the profile's private encryption keys. It skips unreadable files, and fails
 // only if no key can be loaded.
-func (p *Profile) sealingKeys() (keys [][]byte, err error) {
+func (p *Profile) LoadSealingKeys() (keys [][]byte, err error) {
 	for i, path := range p.SealingKeys {
 		text, readErr := os.ReadFile(path)
 		if readErr != nil {
@@ -142,7 +142,7 @@ func (p *Profile) HasSealingKey(public []byte) bool {
 // public identifies that key. needsOtherKey is true if a step requires another of the profile's
 // keys. hasUnreadable is true if a step cannot be decrypted with any of them.
 func (p *Profile) KeyCoverage(c *apiv1.Complaint, public []byte) (needsOtherKey, hasUnreadable bool, err error) {
-	privateKeys, err := p.sealingKeys()
+	privateKeys, err := p.LoadSealingKeys()
 	if err != nil {
 		return false, false, err
 	}

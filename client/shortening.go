@@ -263,7 +263,7 @@ func (run *importRun) sendShortening(command *pendingCommand) error {
 		return nil
 	}
 	run.waitForCommands()
-	if _, err := sendItems(run.ctx, run.To, changed.items, changed.bodies); err != nil && !isAddedToDraft(err) {
+	if _, err := sendItems(run.ctx, run.To, changed.items, changed.bodies); err != nil && !IsAddedToDraft(err) {
 		return err
 	}
 	run.send(original)

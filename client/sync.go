@@ -199,7 +199,7 @@ func (run *importRun) findShrinkage(found *comparison) *ShrunkError {
 	if dropped > 0 && (isOtherList || remaining*2 < earlier && !run.Anyway) {
 		return &ShrunkError{Held: run.subjects.count, Stood: earlier, Dropped: dropped, Other: isOtherList,
 			Waiting: max(0, run.subjects.count-run.result.Ended-found.inFile),
-			Unnamed: found.hasUnnamed, HasName: run.Template.Item.Origin != unnamedOrigin}
+			Unnamed: found.hasUnnamed, HasName: run.Template.Item.Origin != UnnamedOrigin}
 	}
 	return nil
 }
@@ -240,7 +240,7 @@ func (run *importRun) compare(ctx context.Context) (comparison, error) {
 	done := run.beginStage("compare", 0)
 	err := run.exportOwn(ctx, run.Standing, false, func(l *apiv1.Listing) error {
 		done(1)
-		if !slices.Contains(epochs, risk.Epoch(l.Epoch)) || isAddedCard(l) {
+		if !slices.Contains(epochs, risk.Epoch(l.Epoch)) || IsAddedCard(l) {
 			return nil
 		}
 		c, key, err := run.claimAndKey(l)
@@ -444,4 +444,10 @@ func (run *importRun) configureSanctionsSync(rows *RowReader) {
 	run.isInOtherFile = func(l *apiv1.Listing) bool {
 		return l.Category == risk.CategoryName && rows.LacksAliases(l.Reference) || rows.LacksRemarks(l.Reference)
 	}
+}
+
+// ListingOrigin returns the origin of a listing. It fails if the listing cannot be read.
+func ListingOrigin(l *apiv1.Listing) (risk.Origin, error) {
+	c, _, err := claimAndKey(l)
+	return c.origin, err
 }

@@ -77,7 +77,7 @@ func (c *Client) askMembers(
 	if err != nil {
 		return nil, err
 	}
-	question := &apiv1.HubQuestion{Call: data, Key: publicKey(key.Public().(ed25519.PublicKey)).ID().String(),
+	question := &apiv1.HubQuestion{Call: data, Key: PublicKeyOf(key.Public().(ed25519.PublicKey)).ID().String(),
 		Signature: signature}
 	return callTrial(ctx, c, seconds, func(ctx context.Context, node apiv1.TrialsClient) (*apiv1.MembersAnswer, error) {
 		return node.AskMembers(ctx, question)

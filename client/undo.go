@@ -615,7 +615,7 @@ func (u *UndoRun) sendAll(
 			sendCtx, cancel := extendContext(groupCtx, receiptGracePeriod)
 			defer cancel()
 			receipt, err := send(sendCtx, batch)
-			if isAddedToDraft(err) {
+			if IsAddedToDraft(err) {
 				u.mu.Lock()
 				defer u.mu.Unlock()
 				u.draftErr = err

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/admin"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -30,13 +31,13 @@ func (office *hubOffice) signAsApplicant(file, key, name string) (reporter strin
 	if err != nil {
 		office.t.Fatal(err)
 	}
-	application, _, err := client.ParseApplication(text)
+	application, _, err := admin.ParseApplication(text)
 	if err != nil {
 		office.t.Fatal(err)
 	}
 	privateKey, err := client.LoadSigningKey(key)
 	if err == nil {
-		err = application.Cosign(privateKey, client.Admission{Name: name, Role: risk.RoleMember})
+		err = application.Cosign(privateKey, admin.Admission{Name: name, Role: risk.RoleMember})
 	}
 	if err == nil {
 		text, err = application.Text()

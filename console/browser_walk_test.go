@@ -15,6 +15,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/admin"
 	"github.com/risknet/risknet/console"
 	"github.com/risknet/risknet/risk"
 )
@@ -46,7 +47,7 @@ func pageAddresses(t *testing.T, c *console.Console, draft *client.CommandDraft)
 		"rules/compare": "rules/compare?from=1&to=2", "rules/change": "rules/change?do=off&rule=large",
 		"institutions/{reporter}": "institutions/" + otherReporter, "institutions/{reporter}/move": "institutions/" + otherReporter + "/move?to=suspended",
 		"institutions/{reporter}/purposes":   "institutions/" + otherReporter + "/purposes?purposes=aml",
-		"institutions/{reporter}/run/{task}": "institutions/" + otherReporter + "/run/" + itoa(c.StartEndedTask(&client.Conformance{Probes: 9, Failures: []string{hostileText}})),
+		"institutions/{reporter}/run/{task}": "institutions/" + otherReporter + "/run/" + itoa(c.StartEndedTask(&admin.Conformance{Probes: 9, Failures: []string{hostileText}})),
 
 		"holds/{id}": "holds/" + holdID, "holds/{id}/notice": "holds/" + holdID + "/notice", "warnings/{id}": "warnings/" + warningID,
 

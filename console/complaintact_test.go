@@ -10,6 +10,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/complaints"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -51,7 +52,7 @@ func TestCosigningAuditorCanDecryptNote(t *testing.T) {
 			t.Errorf("cosigner %d: DecryptContent = %+v, %v; want the note", i, message, err)
 		}
 		for j, reader := range auditors {
-			if message, err := reader.DecryptContent(signed[0].Bodies[0].Data); (err == nil) != (j == i || j < client.MaxComplaintAuditors) {
+			if message, err := reader.DecryptContent(signed[0].Bodies[0].Data); (err == nil) != (j == i || j < complaints.MaxComplaintAuditors) {
 				t.Errorf("cosigner %d, reader %d: DecryptContent = %+v, %v; want access only for the cosigner and the first MaxComplaintAuditors", i, j, message, err)
 			}
 		}

@@ -8,13 +8,14 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/complaints"
 	"github.com/risknet/risknet/risk"
 )
 
 // Although the hub filed the complaint on this institution's behalf, the institution can submit
 // documents by presenting the receipt.
 func TestReceiptAllowsSendingDocuments(t *testing.T) {
-	receipt, id := client.NewComplaintReceipt()
+	receipt, id := complaints.NewComplaintReceipt()
 	node := withRole(t, &fakeNode{}, "member")
 	node.profile.Reporter, node.network = "1", &apiv1.NetworkResponse{Hub: "2"}
 	node.institutions = []*apiv1.Institution{{Reporter: "3", Role: "member", Stage: "live"}}
@@ -39,7 +40,7 @@ func TestReceiptAllowsSendingDocuments(t *testing.T) {
 	c.State = risk.AwaitingDocuments.String() // waiting for supporting documents, called papers
 	wantTexts(t, web.get(200, "complaints/"+c.Id), `value="send_papers receipt"`, "Receipt (32 digits)")
 	fields := []string{"do", "answer", "id", c.Id, "act", "send_papers receipt"}
-	otherReceipt, _ := client.NewComplaintReceipt()
+	otherReceipt, _ := complaints.NewComplaintReceipt()
 	wantTexts(t, web.postWithDocument(400, "complaints/papers", "lease.pdf", "a lease", append(fields, "receipt", otherReceipt)...), "belongs to another complaint")
 	wantTexts(t, web.postWithDocument(200, "complaints/papers", "lease.pdf", "a lease", append(fields, "receipt", receipt)...), "lease.pdf", receipt)
 	wantTexts(t, web.post(400, "complaints/"+c.Id, "act", "send_papers", "seen", c.State), "the hub opened this complaint")

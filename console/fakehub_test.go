@@ -105,14 +105,6 @@ func (n *fakeHubData) ItsNode(context.Context, client.CommitmentOpening, string)
 // KnowsItsReporter verifies that a node is configured with its institution's reporter id.
 func (n *fakeHubData) KnowsItsReporter(context.Context, string) error { return nil }
 
-func (n *fakeHubData) ProveNode(context.Context, *apiv1.Node, []byte) (risk.Hash, error) {
-	return risk.Hash{1}, nil
-}
-
-func (n *fakeHubData) ConformanceAt(context.Context, *apiv1.Node, string) (*client.Conformance, []byte, error) {
-	return nil, nil, errors.New("node: there is none")
-}
-
 // The methods below are on fakeNode because other roles' pages need them too.
 
 func (node *fakeNode) Network(context.Context) (*apiv1.NetworkResponse, error) {

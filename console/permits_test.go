@@ -8,6 +8,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/admin"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -57,7 +58,7 @@ func TestSuspensionWarnsOfGrantedProducts(t *testing.T) {
 	web := openLink(t, startConsoleInDirectory(t, node, dir), "")
 	wantTexts(t, web.get(200, page), "This institution has no code in the institution code directory")
 	// The console reads the institutions' names from openings.txt.
-	if err := client.AddOpening(filepath.Join(dir, "openings.txt"), member); err != nil {
+	if err := admin.AddOpening(filepath.Join(dir, "openings.txt"), member); err != nil {
 		t.Fatal(err)
 	}
 	wantTexts(t, web.get(200, page), "(code 0102) can still use these products", ": app")

@@ -14,6 +14,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/admin"
 	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/sys/loop"
 	"github.com/risknet/risknet/internal/testkit/await"
@@ -391,8 +392,8 @@ func (day *workday) testMoveToSandbox(t *testing.T) {
 	public, private, err := ed25519.GenerateKey(nil)
 	must(err)
 	key := risk.PublicKey{Algorithm: risk.Ed25519, Bytes: [32]byte(public)}
-	admission := client.Admission{Name: "firm", Role: risk.RoleMember, Keys: []risk.PublicKey{key}}
-	application, err := client.Draft(author, admission)
+	admission := admin.Admission{Name: "firm", Role: risk.RoleMember, Keys: []risk.PublicKey{key}}
+	application, err := admin.Draft(author, admission)
 	must(err)
 	must(application.Cosign(private, admission))
 	_, err = application.Send(t.Context(), author)

@@ -84,5 +84,5 @@ func (r *replication) validateRule(params *risk.SwitchRule) error {
 		}
 		ids = append(ids, rule.ID)
 	}
-	return rpcerror.Errorf(problem.Invalid, "rule: rule set %d has no rule %q%s", params.Version, params.Rule, rules.SuggestText(params.Rule, ids))
+	return rpcerror.Errorf(problem.Invalid, "rule: rule set %d has no rule %q%s", params.Version, params.Rule, problem.SuggestText(params.Rule, ids))
 }

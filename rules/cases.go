@@ -8,6 +8,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/risk/duty"
 )
@@ -157,7 +158,7 @@ func (reader *yamlReader) subject(f *Facts, node *yaml.Node) *SubjectFacts {
 	if kind, err := risk.ParseKind(node.Value); err == nil {
 		return &f.ByKind[kind]
 	}
-	reader.errorAt(node, "%q is neither a role nor a kind of subject%s", node.Value, SuggestText(node.Value, subjectNames()))
+	reader.errorAt(node, "%q is neither a role nor a kind of subject%s", node.Value, problem.SuggestText(node.Value, subjectNames()))
 	return nil
 }
 

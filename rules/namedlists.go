@@ -10,6 +10,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk/listname"
 )
 
@@ -128,7 +129,7 @@ func (reader *yamlReader) readTestLists(p *Program, n *yaml.Node, f *Facts) {
 		for _, item := range reader.list(pair[1], "lists."+pair[0].Value) {
 			name := strings.TrimSpace(item.Value)
 			if !slices.Contains(p.listNames, name) {
-				reader.errorAt(item, "lists: no rule in the set reads the list %q%s", name, SuggestText(name, p.listNames))
+				reader.errorAt(item, "lists: no rule in the set reads the list %q%s", name, problem.SuggestText(name, p.listNames))
 			}
 			subject.AddList(name)
 			f.Any.AddList(name)

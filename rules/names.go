@@ -7,6 +7,7 @@ import (
 	"cel.dev/cel-go/cel"
 	"cel.dev/cel-go/common/ast"
 
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -102,7 +103,7 @@ func (n *nameChecker) check(name string, root ast.Expr) {
 		n.report(root, "undeclared fact %q; write %s", name, own)
 		return
 	}
-	n.report(root, "undeclared fact %q%s", name, SuggestText(name, known))
+	n.report(root, "undeclared fact %q%s", name, problem.SuggestText(name, known))
 }
 
 func (n *nameChecker) report(e ast.Expr, format string, args ...any) {

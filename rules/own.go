@@ -88,7 +88,7 @@ func SetOwnRuleMode(source []byte, id string, mode Mode) ([]byte, error) {
 	wanted, ids := program.Rules(), ruleIDs(program.Rules())
 	index := slices.Index(ids, OwnPrefix+id)
 	if index < 0 {
-		return nil, problem.Errorf("rule: your own rule set has no rule %q%s", id, SuggestText(OwnPrefix+id, ids))
+		return nil, problem.Errorf("rule: your own rule set has no rule %q%s", id, problem.SuggestText(OwnPrefix+id, ids))
 	}
 	if wanted[index].Mode == mode {
 		return source, nil

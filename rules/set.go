@@ -8,6 +8,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -138,7 +139,7 @@ func (reader *yamlReader) advice(n *yaml.Node, label string) risk.Advice {
 	advice, err := risk.ParseAdvice(n.Value)
 	switch {
 	case n.Kind != yaml.ScalarNode || err != nil:
-		hint := SuggestText(n.Value, adviceNames())
+		hint := problem.SuggestText(n.Value, adviceNames())
 		if hint.String() == "" {
 			hint = i18n.Textf("; use one of %s", strings.Join(adviceNames(), ", "))
 		}

@@ -11,6 +11,7 @@ import (
 	"cel.dev/cel-go/common/overloads"
 
 	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -201,7 +202,7 @@ func (c *valueReview) reviewCode(codes string, code int64) {
 func NearestRiskCode(code int64) int64 {
 	bestCode, minDifference := int64(0), int64(math.MaxInt64)
 	for _, validCode := range merchantRiskCodes() {
-		difference := 1_000*int64(editDistance(fmt.Sprint(code), fmt.Sprint(validCode))) + min(999, max(code-validCode, validCode-code))
+		difference := 1_000*int64(problem.EditDistance(fmt.Sprint(code), fmt.Sprint(validCode))) + min(999, max(code-validCode, validCode-code))
 		if difference < minDifference {
 			bestCode, minDifference = validCode, difference
 		}

@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -90,7 +91,7 @@ func (v *vocabulary) suggest(word string) i18n.Text {
 		limit = max(2, len(folded)/4)
 	}
 	for _, validWord := range v.words {
-		edits := editDistance(folded, fuzzyMatchKey(validWord))
+		edits := problem.EditDistance(folded, fuzzyMatchKey(validWord))
 		if edits == 0 {
 			correction = validWord
 			break

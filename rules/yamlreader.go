@@ -12,6 +12,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -114,7 +115,7 @@ func (reader *yamlReader) fields(n *yaml.Node, label any, known ...string) map[s
 		case n.Style&yaml.FlowStyle != 0 && value.ShortTag() == "!!null" && value.Value == "" && !containsString(known, key.Value):
 			reader.errorAt(key, "within {…}, a comma ends an unquoted value; put the value in quotes")
 		case key.Kind != yaml.ScalarNode || !containsString(known, key.Value):
-			reader.errorAt(key, "unknown field %q in %s%s", key.Value, label, SuggestText(key.Value, known))
+			reader.errorAt(key, "unknown field %q in %s%s", key.Value, label, problem.SuggestText(key.Value, known))
 		case values[key.Value] != nil:
 			reader.errorAt(key, "field %q appears twice in %s", key.Value, label)
 		default:

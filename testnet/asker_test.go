@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/load"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -25,23 +26,23 @@ func TestAskerLosesNoCheckWhenItsNodeIsKilled(t *testing.T) {
 	n.must(err)
 	defer a.Close()
 
-	load := n.startLoad(a, r.Size)
-	load.awaitAnswers(3000)
+	traffic := n.startLoad(a, r.Size)
+	traffic.awaitAnswers(3000)
 	scope := n.report("member-1", "n2", risk.KindIP, "203.0.113.0/28")
 	n.check("n3", "ip", "203.0.113.9", scope.Size)
-	load.awaitAnswers(3000)
+	traffic.awaitAnswers(3000)
 	n.must(n.Kill("n3"))
-	load.awaitAnswers(3000)
+	traffic.awaitAnswers(3000)
 	n.must(n.Start("n3"))
 	n.must(n.AwaitReady(n.ctx, "n3"))
-	before, err := c.ServerUse(n.ctx)
+	before, err := load.ReadServerUse(n.ctx, c)
 	n.must(err)
 	for after := before; after.Checks < before.Checks+1000; { // it is asked again
-		load.awaitAnswers(500)
-		after, err = c.ServerUse(n.ctx)
+		traffic.awaitAnswers(500)
+		after, err = load.ReadServerUse(n.ctx, c)
 		n.must(err)
 	}
-	if asked, answered := load.end(); asked != answered {
+	if asked, answered := traffic.end(); asked != answered {
 		t.Errorf("%d were asked and %d answered", asked, answered)
 	}
 	var q client.Question

@@ -8,6 +8,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/days"
 	"github.com/risknet/risknet/jobs/demostory"
 	"github.com/risknet/risknet/risk/figures"
 )
@@ -42,13 +43,13 @@ func (sim *simulation) closeDaysBefore(ctx context.Context, institution string, 
 	year, month, _ := time.Now().Date()
 	first := time.Date(year, month-1, 1, 0, 0, 0, 0, time.Local)
 	for day := first; !day.AddDate(0, 0, 1).After(end); day = day.AddDate(0, 0, 1) {
-		if _, err := client.CloseDays(ctx, c, []figures.Day{sim.story.totalsOf(institution, day)}, false, day.AddDate(0, 0, 1)); err != nil {
+		if _, err := days.CloseDays(ctx, c, []figures.Day{sim.story.totalsOf(institution, day)}, false, day.AddDate(0, 0, 1)); err != nil {
 			return err
 		}
 	}
 	author, err := client.NewAuthor(ctx, c)
 	if err == nil {
-		_, err = client.CommitDays(ctx, c, author, first.Format(time.DateOnly), end.Format(time.DateOnly))
+		_, err = days.CommitDays(ctx, c, author, first.Format(time.DateOnly), end.Format(time.DateOnly))
 	}
 	return err
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/risknet/risknet/api/partner"
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/admin"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/jobs/demostory"
 	"github.com/risknet/risknet/risk"
@@ -108,7 +109,7 @@ func (sim *simulation) addAcquirerCode(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	change := client.NewCodesChange(directory)
+	change := admin.NewCodesChange(directory)
 	if _, err := change.Add(1<<risk.KindMerchant, demostory.AcquirerCode, sim.nameOf(acquirer)); err != nil {
 		return err
 	}
@@ -125,8 +126,8 @@ func (sim *simulation) admitInstitution(ctx context.Context) error {
 	}
 	defer c.Close()
 	applicant := newInstitution(sim.localize(demostory.Applicant), risk.RoleMember, 1)
-	admission := client.Admission{Name: applicant.name, Role: applicant.role, Keys: applicant.publicKeys()}
-	application, err := client.Draft(author, admission)
+	admission := admin.Admission{Name: applicant.name, Role: applicant.role, Keys: applicant.publicKeys()}
+	application, err := admin.Draft(author, admission)
 	if err == nil {
 		err = application.Cosign(applicant.keys[0], admission)
 	}

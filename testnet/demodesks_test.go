@@ -14,6 +14,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/days"
 	"github.com/risknet/risknet/internal/testkit/await"
 	"github.com/risknet/risknet/jobs/demostory"
 	"github.com/risknet/risknet/risk"
@@ -124,7 +125,7 @@ func (demo *demoFixture) wantReportOfLastMonth() {
 		days, err := c.KeptDays(demo.ctx, month+"-01", lastDay.Format(time.DateOnly), false)
 		return err == nil && len(days) == want
 	})
-	report, err := client.BuildMonthReport(demo.ctx, c, month, now)
+	report, err := days.BuildMonthReport(demo.ctx, c, month, now)
 	demo.must(err)
 	if report.Closed == 0 || len(report.Late)+len(report.Unread)+len(report.Uncommitted) > 0 {
 		demo.Errorf("got %d submitted days (late: %v, unread: %v, not in the ledger: %v), want some days and no problems", report.Closed, report.Late, report.Unread, report.Uncommitted)

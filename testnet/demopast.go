@@ -13,6 +13,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/complaints"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/jobs/demostory"
@@ -232,7 +233,7 @@ func (p *pastSimulation) simulateDay(ctx context.Context, daysAgo int) error {
 // complain files a complaint as the hub, about the newest listing of an institution.
 func (p *pastSimulation) complain(ctx context.Context, institution string, ground risk.Ground, note explain.Text) error {
 	hub, listing := p.reporters[hubName], p.newest[institution]
-	sealer, err := client.NewSealer(ctx, hub.Client, listing)
+	sealer, err := complaints.NewSealer(ctx, hub.Client, listing)
 	if err != nil {
 		return err
 	}
@@ -241,9 +242,9 @@ func (p *pastSimulation) complain(ctx context.Context, institution string, groun
 		return err
 	}
 	var id risk.ID
-	p.receipt, id = client.NewComplaintReceipt()
+	p.receipt, id = complaints.NewComplaintReceipt()
 	p.complaints[institution] = id
-	receipt, err := client.Complain(ctx, hub, []client.PreparedComplaint{{Filing: risk.Filing{Listing: listing, Complaint: id, Ground: ground}, Words: text}})
+	receipt, err := complaints.Complain(ctx, hub, []complaints.PreparedComplaint{{Filing: risk.Filing{Listing: listing, Complaint: id, Ground: ground}, Words: text}})
 	return errors.Join(err, refusalError(receipt))
 }
 
@@ -251,7 +252,7 @@ func (p *pastSimulation) complain(ctx context.Context, institution string, groun
 // goes to the hub for a decision.
 func (p *pastSimulation) rejectComplaint(ctx context.Context, institution string) error {
 	answer := risk.ComplaintAnswer{Complaint: p.complaints[institution], Act: risk.ConfirmListing, Basis: risk.FactsChecked}
-	receipt, err := client.AnswerComplaints(ctx, p.reporters[institution], []client.PreparedAct{{ComplaintAnswer: answer, Words: risk.NewBody(nil)}})
+	receipt, err := complaints.AnswerComplaints(ctx, p.reporters[institution], []complaints.PreparedAct{{ComplaintAnswer: answer, Words: risk.NewBody(nil)}})
 	return errors.Join(err, refusalError(receipt))
 }
 

@@ -9,6 +9,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/load"
 )
 
 const subjectsPerCheck = 6
@@ -62,7 +63,7 @@ func (n *network) checkTrial(opts options) trial {
 }
 
 // checkLoads maps the name of a report row to the load generator's settings.
-var checkLoads = map[string]client.Load{
+var checkLoads = map[string]load.Config{
 	"json":   {Mode: "json", Raw: true},
 	"unary":  {Mode: "unary"},
 	"stream": {Mode: "stream", Callers: 16},
@@ -73,14 +74,14 @@ var checkLoads = map[string]client.Load{
 const echoPeerName = "echo"
 
 // addLoad adds the checks per second, and the 99th percentile of a message's round trip in ms.
-func (v valuesByRow) addLoad(name string, result client.LoadResult) {
+func (v valuesByRow) addLoad(name string, result load.Result) {
 	v[name] = float64(result.Checks) / result.Seconds
 	v[name+"-p99"] = result.Percentile(99).Seconds() * 1000
 }
 
 // sendLoad fails if a check does.
-func (n *network) sendLoad(ctx context.Context, load client.Load) (client.LoadResult, error) {
-	result, err := n.client.Load(ctx, load)
+func (n *network) sendLoad(ctx context.Context, config load.Config) (load.Result, error) {
+	result, err := load.Run(ctx, n.client, config)
 	if err == nil && (result.Errors > 0 || result.Checks == 0) {
 		err = fmt.Errorf("%d checks failed, and %d were answered", result.Errors, result.Checks)
 	}
@@ -89,17 +90,17 @@ func (n *network) sendLoad(ctx context.Context, load client.Load) (client.LoadRe
 
 // loadEcho sends a load to an echo server. It first lets the node finish its background work, which
 // would slow the echo server down.
-func (n *network) loadEcho(ctx context.Context, load client.Load) (client.LoadResult, error) {
+func (n *network) loadEcho(ctx context.Context, config load.Config) (load.Result, error) {
 	if err := n.idleFor(ctx, time.Second); err != nil {
-		return client.LoadResult{}, err
+		return load.Result{}, err
 	}
-	address, stop, err := n.startEcho(ctx, "-json="+strconv.FormatBool(load.Mode == "json"))
+	address, stop, err := n.startEcho(ctx, "-json="+strconv.FormatBool(config.Mode == "json"))
 	if err != nil {
-		return client.LoadResult{}, err
+		return load.Result{}, err
 	}
 	defer stop()
-	load.Address = address
-	result, err := n.sendLoad(ctx, load)
+	config.Address = address
+	result, err := n.sendLoad(ctx, config)
 	if err != nil {
 		return result, fmt.Errorf("%s: %w", echoPeerName, err)
 	}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/load"
 )
 
 // manyTrials are of three nodes with ten million listings.
@@ -139,7 +140,7 @@ func (n *network) firstRight(ctx context.Context, node plannedNode) (time.Time, 
 
 // speedOf is what a node answers in a second of batches.
 func (n *network) speedOf(ctx context.Context, node plannedNode) (float64, error) {
-	result, err := n.client.Load(ctx, client.Load{Mode: "batch", Duration: time.Second, Subjects: subjectsPerCheck, Address: node.API})
+	result, err := load.Run(ctx, n.client, load.Config{Mode: "batch", Duration: time.Second, Subjects: subjectsPerCheck, Address: node.API})
 	if err == nil && result.Errors > 0 {
 		err = fmt.Errorf("%d checks failed", result.Errors)
 	}

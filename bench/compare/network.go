@@ -14,6 +14,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/load"
 )
 
 // run runs a program to its end.
@@ -99,7 +100,7 @@ func (n *network) start(ctx context.Context, p *program) (err error) {
 	// On the first day of a rule set, a node also counts payments for the set before it. With a set of one rule
 	// in between, the rows measure the benchmark's rules, and not the starter rules as well.
 	for _, rules := range []int{1, n.rules} {
-		version, err := n.client.PublishRules(ctx, author, client.BenchRules(rules))
+		version, err := n.client.PublishRules(ctx, author, load.BenchRules(rules))
 		if err != nil {
 			return err
 		}

@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/load"
 )
 
 // overloadTrials ask for twice of what the node answers at most, at a rate that does
@@ -61,7 +61,7 @@ func (n *network) jsonOverloadTrial(o options) trial {
 type jsonRun struct{ answers, refusals, p99Millis float64 }
 
 func (n *network) sendJSON(ctx context.Context, duration time.Duration, callers int) (jsonRun, error) {
-	r, err := n.sendLoad(ctx, client.Load{Mode: "json", Duration: duration, Callers: callers, Subjects: subjectsPerCheck, Raw: true})
+	r, err := n.sendLoad(ctx, load.Config{Mode: "json", Duration: duration, Callers: callers, Subjects: subjectsPerCheck, Raw: true})
 	if err != nil {
 		return jsonRun{}, err
 	}

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"golang.org/x/sync/errgroup"
+
+	"github.com/risknet/risknet/client/load"
 )
 
 // The paired rows compare the CPU time of this tree with that of a release. Two nodes with default settings take
@@ -180,7 +182,7 @@ func (run *pairedRun) takeTurns(ctx context.Context, r pairedRow, pairs int, sid
 	defer run.machine.Unlock()
 	for _, side := range sides {
 		side.rowStartedAt = time.Now()
-		if side.rowStart, err = side.client.ServerUse(ctx); err != nil {
+		if side.rowStart, err = load.ReadServerUse(ctx, side.client); err != nil {
 			return turns, err
 		}
 	}

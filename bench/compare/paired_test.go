@@ -13,8 +13,8 @@ import (
 	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/client/benchload"
+	"github.com/risknet/risknet/client/load"
 )
 
 // Both nodes need 1 s for each turn, 3 s for a save, and 1 s for 32 s of idling. Only the release's save falls into a turn.
@@ -24,7 +24,7 @@ func TestTheTotalCountsPeriodicWorkWheneverItRuns(t *testing.T) {
 		for _, s := range seconds {
 			turns[side] = append(turns[side], turn{checks: 100_000, seconds: 2, cpuSeconds: s, anonMiB: float64(400 - 100*side)})
 		}
-		spreadUse(turns[side], client.ServerUse{CPU: 10}, client.ServerUse{CPU: 17, NotInJournal: int64(3000 * side)}, 38, 1.0/32)
+		spreadUse(turns[side], load.ServerUse{CPU: 10}, load.ServerUse{CPU: 17, NotInJournal: int64(3000 * side)}, 38, 1.0/32)
 	}
 	var out strings.Builder
 	printTurns(&out, "r", "v1", turns)

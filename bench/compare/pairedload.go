@@ -15,7 +15,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// pairedLoad is a way to send checks. The callers are those of client.Load, which runs for a duration and does not
+// pairedLoad is a way to send checks. The callers are those of load.Run, which runs for a duration and does not
 // know the right answers.
 type pairedLoad struct {
 	callers, batchSize int

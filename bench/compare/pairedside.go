@@ -20,6 +20,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/client/benchload"
+	"github.com/risknet/risknet/client/load"
 )
 
 // pairedSide is the node of one version. Its connections stay open between the turns.
@@ -28,7 +29,7 @@ type pairedSide struct {
 	version      string
 	conns        []*grpc.ClientConn
 	transports   []*http.Transport // one for each caller
-	rowStart     client.ServerUse
+	rowStart     load.ServerUse
 	rowStartedAt time.Time
 }
 
@@ -111,7 +112,7 @@ func (s *pairedSide) addDeferredWork(ctx context.Context, turns []turn) (err err
 	if err := s.idleFor(ctx, time.Second); err != nil {
 		return err
 	}
-	end, err := s.client.ServerUse(ctx)
+	end, err := load.ReadServerUse(ctx, s.client)
 	if err != nil {
 		return err
 	}

@@ -5,7 +5,7 @@ import (
 	"io"
 	"slices"
 
-	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/load"
 )
 
 // turn is one side's half of a pair. All turns of a row have the same number of checks.
@@ -25,7 +25,7 @@ func (t turn) cpuMicros() float64 {
 
 // spreadUse gives each turn an equal share of the node's CPU time outside the turns, and of the work that it skipped.
 // It leaves out what the node would have used anyway: idleCores, for the part of rowSeconds in which it had no turn.
-func spreadUse(turns []turn, start, end client.ServerUse, rowSeconds, idleCores float64) {
+func spreadUse(turns []turn, start, end load.ServerUse, rowSeconds, idleCores float64) {
 	deferred, waited := end.CPU-start.CPU, rowSeconds
 	for _, t := range turns {
 		deferred -= t.cpuSeconds

@@ -8,12 +8,13 @@ import (
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/client/benchload"
+	"github.com/risknet/risknet/client/load"
 	"github.com/risknet/risknet/rules/industry"
 )
 
 // The realistic load is that of "risknet bench check --customers", on one node with default settings.
 
-// realisticModes are modes of client.Load. Their rows have the prefix "real-".
+// realisticModes are modes of load.Run. Their rows have the prefix "real-".
 var realisticModes = []string{"json", "unary", "batch"}
 
 const (
@@ -42,7 +43,7 @@ func (n *network) rateTrial(o options, mode string) trial {
 		maxRuns: slowTrialRuns,
 		prepare: n.warmedUp(o),
 		measure: func(ctx context.Context) (theirs, ours valuesByRow, err error) {
-			echo, err := n.loadEcho(ctx, client.Load{Mode: mode, Duration: o.runDuration, Customers: n.customers, Hits: listedShare})
+			echo, err := n.loadEcho(ctx, load.Config{Mode: mode, Duration: o.runDuration, Customers: n.customers, Hits: listedShare})
 			if err != nil {
 				return nil, nil, err
 			}
@@ -50,7 +51,7 @@ func (n *network) rateTrial(o options, mode string) trial {
 			theirs.addLoad(rate.name, echo)
 			ours[rate.name], err = highestCompleteRate(func(limit float64) (realisticRun, error) {
 				ours[attempts.name]++
-				run, err := n.runRealistic(ctx, client.Load{Mode: mode, Duration: sustainedFactor * o.runDuration, Rate: limit, Hits: listedShare})
+				run, err := n.runRealistic(ctx, load.Config{Mode: mode, Duration: sustainedFactor * o.runDuration, Rate: limit, Hits: listedShare})
 				ours[cpu.name] = run.cpuMicros
 				return run, err
 			})
@@ -60,8 +61,8 @@ func (n *network) rateTrial(o options, mode string) trial {
 }
 
 // listedLoad has a listed device in each check. The list is so long that few are asked for twice.
-func listedLoad(o options) client.Load {
-	return client.Load{Mode: "batch", Duration: o.runDuration, Hits: 1}
+func listedLoad(o options) load.Config {
+	return load.Config{Mode: "batch", Duration: o.runDuration, Hits: 1}
 }
 
 func (n *network) listedTrial(o options) trial {
@@ -123,7 +124,7 @@ func (n *network) warmUp(ctx context.Context, checks int) error {
 		missing := checks - n.checks
 		rate := min(checksPerSecond, missing) // a run of less than a second may end before it has connected
 		duration := time.Duration(missing) * time.Second / time.Duration(rate)
-		if _, err := n.runRealistic(ctx, client.Load{Mode: "batch", Duration: duration, Rate: float64(rate), Hits: listedShare}); err != nil {
+		if _, err := n.runRealistic(ctx, load.Config{Mode: "batch", Duration: duration, Rate: float64(rate), Hits: listedShare}); err != nil {
 			return err
 		}
 	}
@@ -166,17 +167,17 @@ func (n *network) activateRealisticRules(ctx context.Context) error {
 // node skipped some work.
 type realisticRun struct{ rate, cpuMicros, unrecorded, uncounted float64 }
 
-func (n *network) runRealistic(ctx context.Context, load client.Load) (run realisticRun, err error) {
-	load.Customers = n.customers
-	before, err := n.client.ServerUse(ctx)
+func (n *network) runRealistic(ctx context.Context, config load.Config) (run realisticRun, err error) {
+	config.Customers = n.customers
+	before, err := load.ReadServerUse(ctx, n.client)
 	if err != nil {
 		return run, err
 	}
-	result, err := n.sendLoad(ctx, load)
+	result, err := n.sendLoad(ctx, config)
 	if err != nil {
 		return run, err
 	}
-	after, err := n.client.ServerUse(ctx)
+	after, err := load.ReadServerUse(ctx, n.client)
 	checks := float64(result.Checks)
 	n.checks += int(result.Checks)
 	run.rate = checks / result.Seconds

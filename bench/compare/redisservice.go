@@ -15,14 +15,14 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/client/benchload"
+	"github.com/risknet/risknet/client/load"
 )
 
 // Instead of risknet, an institution could build a service on Redis. These rows send Redis the commands that such a
 // service needs for each payment of the realistic load, and compare the two servers' CPU time.
 
-// redisPipeline is how a service on Redis would handle the load of a mode of client.Load.
+// redisPipeline is how a service on Redis would handle the load of a mode of load.Run.
 type redisPipeline struct {
 	mode                  string
 	connections, payments int // payments share a round trip
@@ -65,7 +65,7 @@ func (n *network) redisServiceTrial(o options) trial {
 			if theirs[name], err = p.cpuMicros(ctx, port, n.customers, o.runDuration); err != nil {
 				return nil, nil, err
 			}
-			run, err := n.runRealistic(ctx, client.Load{Mode: p.mode, Duration: o.runDuration, Hits: listedShare})
+			run, err := n.runRealistic(ctx, load.Config{Mode: p.mode, Duration: o.runDuration, Hits: listedShare})
 			if err != nil {
 				return nil, nil, err
 			}

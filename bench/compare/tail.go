@@ -8,11 +8,11 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/load"
 )
 
 // The tail is the time to an answer at a steady rate, on open connections. It counts from the moment for which a check
-// was scheduled; see client.LoadResult.
+// was scheduled; see load.Result.
 
 const (
 	tailChecksPerSecond = 300
@@ -32,7 +32,7 @@ func tailRowName(state string, percentile float64) string {
 	return fmt.Sprintf("tail-%s-p%g", state, percentile)
 }
 
-func tailValues(state string, r client.LoadResult) valuesByRow {
+func tailValues(state string, r load.Result) valuesByRow {
 	values := valuesByRow{}
 	for _, p := range tailPercentiles {
 		values[tailRowName(state, p)] = r.Percentile(p).Seconds() * 1000
@@ -40,8 +40,8 @@ func tailValues(state string, r client.LoadResult) valuesByRow {
 	return values
 }
 
-func (n *network) tailLoad(o options) client.Load {
-	return client.Load{Mode: "json", Duration: tailFactor * o.runDuration, Rate: tailChecksPerSecond, Customers: n.customers, Hits: listedShare}
+func (n *network) tailLoad(o options) load.Config {
+	return load.Config{Mode: "json", Duration: tailFactor * o.runDuration, Rate: tailChecksPerSecond, Customers: n.customers, Hits: listedShare}
 }
 
 func (n *network) tailTrial(o options, state string) trial {
@@ -70,7 +70,7 @@ func (n *network) measureTail(ctx context.Context, o options, state string) (val
 	if err := n.idleFor(ctx, time.Second); err != nil {
 		return nil, err
 	}
-	var result client.LoadResult
+	var result load.Result
 	send := func(ctx context.Context) (err error) {
 		result, err = n.sendLoad(ctx, n.tailLoad(o))
 		return err

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/load"
 )
 
 // compareVersions runs the benchmarks alternately against a build of this source tree and against
@@ -106,8 +106,8 @@ func formatRate(rate float64, err error) (string, error) {
 func (o *options) realisticBenchmarks() []benchmark {
 	benchmarks := []benchmark{o.memoryBenchmark(), o.realisticBenchmark("real-listed", listedLoad(*o))}
 	for _, mode := range realisticModes {
-		load := client.Load{Mode: mode, Duration: o.runDuration, Hits: listedShare}
-		benchmarks = append(benchmarks, o.realisticBenchmark("real-"+mode, load))
+		config := load.Config{Mode: mode, Duration: o.runDuration, Hits: listedShare}
+		benchmarks = append(benchmarks, o.realisticBenchmark("real-"+mode, config))
 	}
 	for _, state := range tailStates {
 		benchmarks = append(benchmarks, o.tailBenchmark(state))
@@ -132,9 +132,9 @@ func (o *options) memoryBenchmark() benchmark {
 }
 
 // realisticBenchmark sends as fast as a node answers, and also reports the work that the node skips.
-func (o *options) realisticBenchmark(row string, load client.Load) benchmark {
+func (o *options) realisticBenchmark(row string, config load.Config) benchmark {
 	return benchmark{row: row, prepare: o.warmUp, measure: func(ctx context.Context, n *network) (string, error) {
-		run, err := n.runRealistic(ctx, load)
+		run, err := n.runRealistic(ctx, config)
 		return fmt.Sprintf("%.0f answers/s %.1f cpu-µs/op %.3g unrecorded/op %.3g uncounted/op", run.rate, run.cpuMicros, run.unrecorded, run.uncounted), err
 	}}
 }
@@ -151,9 +151,9 @@ func (o *options) tailBenchmark(state string) benchmark {
 }
 
 // checksPerSecond returns the throughput of the first node.
-func (n *network) checksPerSecond(ctx context.Context, load client.Load, duration time.Duration) (float64, error) {
-	load.Duration, load.Subjects = duration, subjectsPerCheck
-	result, err := n.sendLoad(ctx, load)
+func (n *network) checksPerSecond(ctx context.Context, config load.Config, duration time.Duration) (float64, error) {
+	config.Duration, config.Subjects = duration, subjectsPerCheck
+	result, err := n.sendLoad(ctx, config)
 	return float64(result.Checks) / result.Seconds, err
 }
 

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/check"
-	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/load"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -68,7 +68,7 @@ type ruleSet struct {
 
 // bench are the rules of `risknet bench check --rules N`.
 func bench(n int) ruleSet {
-	return ruleSet{fmt.Sprintf("%d rules of bench check", n), uint32(2 * n), client.BenchRules(n), expressions(client.BenchRules(n))}
+	return ruleSet{fmt.Sprintf("%d rules of bench check", n), uint32(2 * n), load.BenchRules(n), expressions(load.BenchRules(n))}
 }
 
 // expressions reads them back, so that every side has the same.

@@ -17,6 +17,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/days"
 	"github.com/risknet/risknet/internal/testkit/await"
 	"github.com/risknet/risknet/jobs/scorecard"
 	"github.com/risknet/risknet/node/base/config"
@@ -98,7 +99,7 @@ func TestEveryFigureMatchesTheBooks(t *testing.T) {
 
 	month := map[string]int64{}
 	for _, name := range slices.Compact([]string{firstMonth, time.Now().Format("2006-01")}) {
-		statistics, err := client.RiskStatistics(t.Context(), a.nodes[0], name)
+		statistics, err := days.RiskStatistics(t.Context(), a.nodes[0], name)
 		a.Must(err)
 		for _, s := range statistics {
 			month[s.What] += s.Count

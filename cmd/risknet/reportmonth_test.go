@@ -14,6 +14,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/days"
 	"github.com/risknet/risknet/jobs/backtest/simulation"
 	"github.com/risknet/risknet/risk"
 )
@@ -85,7 +86,7 @@ func TestHubMonthReportSumsAllMembers(t *testing.T) {
 		}
 	}
 
-	days, keys := []*apiv1.ClosedDay{}, map[string][]byte{}
+	closedDays, keys := []*apiv1.ClosedDay{}, map[string][]byte{}
 	newNode := func(name string) fakeHubNode {
 		file := filepath.Join(t.TempDir(), name)
 		public, err := client.NewSealingKey(file)
@@ -93,25 +94,25 @@ func TestHubMonthReportSumsAllMembers(t *testing.T) {
 			t.Fatal(err)
 		}
 		keys[name] = public
-		return fakeHubNode{&client.Profile{Institution: name, Reporter: name, SealingKeys: []string{file}}, keys, &days}
+		return fakeHubNode{&client.Profile{Institution: name, Reporter: name, SealingKeys: []string{file}}, keys, &closedDays}
 	}
 	hub, now := newNode("hub"), time.Date(2027, 1, 1, 8, 0, 0, 0, time.Local)
 	for i := range files {
 		// Several means that several files may overlap, so every payment needs an id.
-		settlement := &client.SettlementReader{Currency: "CNY", Several: true, Reject: func(line int, err error) { t.Fatalf("line %d: %v", line, err) }}
-		rows, err := client.NewRowReader(&files[i], client.SettlementRowOptions(client.RowOptions{Format: client.FormatCSV}))
+		settlement := &days.SettlementReader{Currency: "CNY", Several: true, Reject: func(line int, err error) { t.Fatalf("line %d: %v", line, err) }}
+		rows, err := client.NewRowReader(&files[i], days.SettlementRowOptions(client.RowOptions{Format: client.FormatCSV}))
 		if err == nil {
 			err = settlement.ReadPayments(rows)
 		}
 		if err == nil {
-			_, err = client.CloseDays(t.Context(), newNode("member-"+strconv.Itoa(i)), settlement.Book.Days(), false, now)
+			_, err = days.CloseDays(t.Context(), newNode("member-"+strconv.Itoa(i)), settlement.Book.Days(), false, now)
 		}
 		if err != nil {
 			t.Fatal(err)
 		}
 	}
 
-	month, err := client.BuildMonthReport(t.Context(), hub, "2026-12", now)
+	month, err := days.BuildMonthReport(t.Context(), hub, "2026-12", now)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -136,10 +137,10 @@ func (n fakeHubNode) DayCommitments(ctx context.Context, from, to string) (map[r
 	if err != nil {
 		return nil, err
 	}
-	days, _, err := client.DecryptDays(n.profile, closed)
+	closedDays, _, err := days.DecryptDays(n.profile, closed)
 	hashes := map[risk.Hash]bool{}
-	for i := range days {
-		hashes[risk.CommitDay(days[i].CommitmentText())] = true
+	for i := range closedDays {
+		hashes[risk.CommitDay(closedDays[i].CommitmentText())] = true
 	}
 	return hashes, err
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/days"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/decision"
 	"github.com/risknet/risknet/cmd/risknet/internal/hold"
@@ -60,7 +61,7 @@ var tableReaders = func() map[string]tableReader {
 		}, true, merchants},
 		"risknet decision outcome": {(&decision.OutcomeOptions{}).OpenRows, false, []string{"订单号,处理结果,备注,经办人员", "K-101,approved,x1,王", "K-102,declined,x2,李"}},
 		"risknet report close": {func(in io.Reader, o client.RowOptions) (*client.RowReader, error) {
-			return client.NewRowReader(in, client.SettlementRowOptions(o))
+			return client.NewRowReader(in, days.SettlementRowOptions(o))
 		}, false, []string{"交易时间,订单号,交易金额(元),币种,店员", "2026-12-20 16:33:45,K-101,12.50,CNY,王", "2026-12-20 16:46:14,K-102,88.00,CNY,李"}},
 		"risknet report earlier": {report.NewEarlierTotalsReader, false, []string{"清算渠道,支付方式,累计笔数,累计金额(元),填表人员", "银联,小程序,1200,12.50,王", "网联,app,3400,88.00,李"}},
 		"risknet attest add":     {client.OpenInspections, false, []string{"商户号,巡检结果,下次巡检日期,巡检人员", "0102/7101,不合格,2028-01-15,王", "0102/7102,合格,,李"}},

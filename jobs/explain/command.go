@@ -7,6 +7,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/admin"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/wallclock"
@@ -100,7 +101,7 @@ func (e *Explainer) Draft(ctx context.Context, draft *client.CommandDraft) ([]Ef
 		return nil, err
 	}
 	e.trial = draft.Trial
-	draftOpenings, _ := client.ParseCommitmentOpenings(draft.Comment) // untrusted; admittedName and NameInstitution verify them
+	draftOpenings, _ := admin.ParseCommitmentOpenings(draft.Comment) // untrusted; admittedName and NameInstitution verify them
 	e.openings = slices.Concat(e.openings, draftOpenings)
 	commands, signed := draft.Commands()
 	effects := make([]Effect, len(commands))
@@ -183,7 +184,7 @@ func (e *Explainer) NameInstitution(reporter risk.ID) Text {
 		return i18n.Textf("the hub")
 	}
 	if institution := e.institution(reporter); institution != nil {
-		return InstitutionText(client.InstitutionName(e.openings, institution), institution.Reporter)
+		return InstitutionText(admin.InstitutionName(e.openings, institution), institution.Reporter)
 	}
 	return InstitutionText("", reporter.String())
 }

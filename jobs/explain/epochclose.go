@@ -9,6 +9,7 @@ import (
 	"github.com/risknet/risknet/api/listing"
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/admin"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/risk"
@@ -71,7 +72,7 @@ func (r *remainingListings) groupOf(l *apiv1.Listing, decision listing.Decision)
 		return &r.disputed
 	case decision == listing.Capped && l.Ruling == risk.RulingBinding:
 		return &r.capped
-	case client.IsConformance(l):
+	case admin.IsConformance(l):
 		return &r.conformance
 	}
 	if r.byReporter[l.Reporter] == nil {

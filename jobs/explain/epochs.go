@@ -8,6 +8,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/admin"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
@@ -158,7 +159,7 @@ func VerifyNoListingInEpoch(ctx context.Context, node Node, institutionNames []c
 func (l *lostListings) describe(reporter string, institutions []*apiv1.Institution, institutionNames []client.NamedCommitmentOpening) Text {
 	institution, stage := InstitutionText("", reporter), ""
 	if index := slices.IndexFunc(institutions, func(i *apiv1.Institution) bool { return i.Reporter == reporter }); index >= 0 {
-		institution, stage = InstitutionText(client.InstitutionName(institutionNames, institutions[index]), reporter), institutions[index].Stage
+		institution, stage = InstitutionText(admin.InstitutionName(institutionNames, institutions[index]), reporter), institutions[index].Stage
 	}
 	switch stage {
 	case risk.StageSuspended.String():

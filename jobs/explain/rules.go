@@ -274,7 +274,7 @@ func RuleInForce(ctx context.Context, node Node, version uint32, id string) (*ru
 }
 
 func unknownRuleError(version uint32, id string, knownIDs []string) error {
-	if nearest := rules.Nearest(id, knownIDs); nearest != "" {
+	if nearest := problem.Nearest(id, knownIDs); nearest != "" {
 		return problem.Errorf("rule: the active rule set, %d, has no rule %q; did you mean %q?", version, id, nearest)
 	}
 	return problem.Errorf("rule: the active rule set, %d, has no rule %q", version, id)

@@ -13,6 +13,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/admin"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
@@ -97,8 +98,8 @@ func (w *Welcome) cosign() (*risk.Signed, error) {
 		return nil, err
 	}
 	opening := w.opening()
-	application := client.Application{Header: signed.Header, Salt: opening.Salt}
-	if err := application.Cosign(key, client.Admission{Name: opening.Name, Role: role}); err != nil {
+	application := admin.Application{Header: signed.Header, Salt: opening.Salt}
+	if err := application.Cosign(key, admin.Admission{Name: opening.Name, Role: role}); err != nil {
 		return nil, err
 	}
 	command, _ := risk.DecodeCommand(signed.Header) // Cosign has read it

@@ -11,6 +11,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/admin"
 	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/jobs/enrol"
@@ -82,13 +83,13 @@ func (a *Approval) reviewInstitution(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	openings, err := client.LoadOpenings(a.openingsPath)
+	openings, err := admin.LoadOpenings(a.openingsPath)
 	if err != nil {
 		return err
 	}
 	own := a.opening()
 	for _, institution := range institutions {
-		name := client.InstitutionName(openings, institution)
+		name := admin.InstitutionName(openings, institution)
 		if institution.Reporter == a.network.Hub {
 			name = a.hub.Profile().Institution
 		}

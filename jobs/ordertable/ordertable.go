@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/days"
 	"github.com/risknet/risknet/client/listfile"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
@@ -88,7 +89,7 @@ func NumberCell(columns []client.Column, row *client.Row) (order string, hasOrde
 	if index >= 0 && index < len(row.Cells) {
 		order = row.Cells[index]
 	}
-	return order, strings.ContainsAny(order, "0123456789") && !client.IsTotal(order)
+	return order, strings.ContainsAny(order, "0123456789") && !days.IsTotal(order)
 }
 
 // HasTotalWord reports whether any cell contains a word such as "sum" or "total".
@@ -96,7 +97,7 @@ func HasTotalWord(row *client.Row) bool {
 	return slices.ContainsFunc(strings.FieldsFunc(row.Text, func(r rune) bool {
 		return strings.ContainsRune(",;\t|\"",
 			r)
-	}), client.IsTotal)
+	}), days.IsTotal)
 }
 
 // IsTotalLine reports whether row, the last of a table, is the sum of the preceding lines. If

@@ -9,6 +9,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/admin"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/jobs/joining"
 	"github.com/risknet/risknet/risk"
@@ -88,7 +89,7 @@ type MovePlan struct {
 
 // Plan leaves a move that skips a stage to the network, which names the possible ones.
 func (r MoveInstitution) Plan(ctx context.Context, hub admissionHub) (*MovePlan, error) {
-	purposes, err := client.ParsePurposes(r.Purposes)
+	purposes, err := admin.ParsePurposes(r.Purposes)
 	if err != nil {
 		return nil, problem.Usage.Errorf("purposes: %v", err)
 	}
@@ -151,7 +152,7 @@ func (p *MovePlan) Apply(ctx context.Context, author *client.Author) (*apiv1.Rec
 		if err != nil {
 			return nil, err
 		}
-		if _, err := client.PublishConformance(ctx, author.WithoutDraft(), keys); err != nil {
+		if _, err := admin.PublishConformance(ctx, author.WithoutDraft(), keys); err != nil {
 			return nil, err
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/admin"
 	"github.com/risknet/risknet/jobs/usecase"
 	"github.com/risknet/risknet/risk"
 )
@@ -18,8 +19,8 @@ func TestAnInstitutionIsMoved(t *testing.T) {
 	author := n.author(hub)
 	public, private, err := ed25519.GenerateKey(nil)
 	must(t, err)
-	admission := client.Admission{Name: "acme", Role: risk.RoleMember, Keys: []risk.PublicKey{{Algorithm: risk.Ed25519, Bytes: [32]byte(public)}}}
-	application, err := client.Draft(author, admission)
+	admission := admin.Admission{Name: "acme", Role: risk.RoleMember, Keys: []risk.PublicKey{{Algorithm: risk.Ed25519, Bytes: [32]byte(public)}}}
+	application, err := admin.Draft(author, admission)
 	must(t, err)
 	must(t, application.Cosign(private, admission))
 	_, err = application.Send(t.Context(), author)
@@ -28,7 +29,7 @@ func TestAnInstitutionIsMoved(t *testing.T) {
 	must(t, err)
 	acme := usecase.AdmissionCandidate{Reporter: reporter, NamesFile: filepath.Join(t.TempDir(), "openings.txt")}
 	opening := client.CommitmentOpening{Reporter: reporter, Salt: application.Salt}
-	must(t, client.AddOpening(acme.NamesFile, client.NamedCommitmentOpening{CommitmentOpening: opening, Name: "acme"}))
+	must(t, admin.AddOpening(acme.NamesFile, client.NamedCommitmentOpening{CommitmentOpening: opening, Name: "acme"}))
 
 	for _, c := range []struct { // each case begins where the one before has ended
 		name, comment string

@@ -11,6 +11,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/admin"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/durable"
 	"github.com/risknet/risknet/internal/sys/loop"
@@ -27,8 +28,6 @@ type admissionHub interface {
 	FreshKeyring(ctx context.Context) (*client.Keyring, error)
 	ItsNode(ctx context.Context, institution client.CommitmentOpening, name string) (*apiv1.Node, error)
 	KnowsItsReporter(ctx context.Context, name string) error
-	ProveNode(ctx context.Context, node *apiv1.Node, report []byte) (risk.Hash, error)
-	ConformanceAt(ctx context.Context, node *apiv1.Node, reporter string) (*client.Conformance, []byte, error)
 }
 
 // AdmissionCandidate is an institution whose node the hub examines.
@@ -45,7 +44,7 @@ type AdmissionCandidate struct {
 
 // Opening returns the line of openings.txt that ties the reporting id to a name.
 func (c AdmissionCandidate) Opening() (client.NamedCommitmentOpening, error) {
-	openings, err := client.LoadOpenings(c.NamesFile)
+	openings, err := admin.LoadOpenings(c.NamesFile)
 	if err != nil {
 		return client.NamedCommitmentOpening{}, err
 	}
@@ -116,8 +115,8 @@ func (c AdmissionCandidate) chooseNode(ctx context.Context, hub admissionHub, in
 }
 
 // Test runs the conformance test at a node, and saves the report even if probes have failed.
-func (c AdmissionCandidate) Test(ctx context.Context, hub admissionHub, node *apiv1.Node) (*client.Conformance, error) {
-	report, text, err := hub.ConformanceAt(ctx, node, c.Reporter.String())
+func (c AdmissionCandidate) Test(ctx context.Context, hub admissionHub, node *apiv1.Node) (*admin.Conformance, error) {
+	report, text, err := admin.ConformanceAt(ctx, hub.Profile(), node, c.Reporter.String())
 	if err != nil {
 		return nil, err
 	}
@@ -141,7 +140,7 @@ func (c AdmissionCandidate) Proof(ctx context.Context, hub admissionHub) (proof 
 	if err != nil {
 		return proof, problem.Errorf("proof: %w; specify the report file written by `institution conformance`", err)
 	}
-	if proof, err = hub.ProveNode(ctx, node, text); err != nil {
+	if proof, err = admin.ProveNode(ctx, hub, node, text); err != nil {
 		return proof, problem.Errorf("proof: %s: %w", c.ReportPath(), err)
 	}
 	return proof, nil
@@ -153,7 +152,7 @@ func (c AdmissionCandidate) commonHead(ctx context.Context, hub admissionHub) (r
 	if err != nil {
 		return risk.Head{}, err
 	}
-	record, err := client.NodeRecord(node)
+	record, err := admin.NodeRecord(node)
 	if err != nil {
 		return risk.Head{}, err
 	}

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/complaints"
 	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
@@ -27,7 +28,7 @@ const (
 
 // MaxComplaintsPerBatch is how many complaints of maximum length fit in one command or request. The
 // factor 3/4 accounts for base64 encoding.
-const MaxComplaintsPerBatch = client.MaxComplaintRequestBytes * 3 / 4 / (risk.MaxSealedTextBytes + 256)
+const MaxComplaintsPerBatch = complaints.MaxComplaintRequestBytes * 3 / 4 / (risk.MaxSealedTextBytes + 256)
 
 // ComplaintRoute is the way by which complaints reach the ledger.
 type ComplaintRoute int
@@ -51,7 +52,7 @@ type ComplaintOpening struct {
 type ComplaintOpeningPlan struct {
 	Caveats
 	// Complaints includes those that the network would refuse. Apply adds further refusals.
-	Complaints []client.Objection
+	Complaints []complaints.Objection
 
 	route  ComplaintRoute
 	node   complaintSender
@@ -60,14 +61,14 @@ type ComplaintOpeningPlan struct {
 
 // ComplaintsOpened is the result of a [ComplaintOpening].
 type ComplaintsOpened struct {
-	Complaints []client.Objection // those that were sent or refused
-	HubNode    string             // the node that has received them; empty if they went straight to the ledger
-	LedgerSize uint64             // zero if nothing entered the ledger
+	Complaints []complaints.Objection // those that were sent or refused
+	HubNode    string                 // the node that has received them; empty if they went straight to the ledger
+	LedgerSize uint64                 // zero if nothing entered the ledger
 }
 
 type complaintSender interface {
 	client.SealingNode
-	client.HubNode
+	complaints.HubNode
 	LookupReporters(ctx context.Context, ids ...risk.ListingID) ([]string, error)
 }
 
@@ -81,10 +82,10 @@ func (r ComplaintOpening) Plan(ctx context.Context, node complaintSender) (*Comp
 		return nil, err
 	}
 	plan := &ComplaintOpeningPlan{route: r.Route, node: node}
-	var sealer *client.Sealer
+	var sealer *complaints.Sealer
 	var keyless []string
 	for batch := range slices.Chunk(listings, MaxComplaintsPerBatch) {
-		if sealer, err = client.NewSealer(ctx, node, batch...); err != nil {
+		if sealer, err = complaints.NewSealer(ctx, node, batch...); err != nil {
 			return nil, err
 		}
 		complaints, err := sealer.PrepareComplaints(batch, r.Ground, r.Content, func(reader string) { keyless = append(keyless, reader) })
@@ -94,7 +95,7 @@ func (r ComplaintOpening) Plan(ctx context.Context, node complaintSender) (*Comp
 		plan.Complaints = append(plan.Complaints, complaints...)
 	}
 	plan.Warnings = slices.Concat(complaintContentWarnings(sealer, r.Content), complaintReaderWarnings(sealer, keyless))
-	hasRefusals := len(client.AcceptableComplaints(plan.Complaints)) < len(plan.Complaints)
+	hasRefusals := len(complaints.AcceptableComplaints(plan.Complaints)) < len(plan.Complaints)
 	plan.NeedsConfirmation = hasRefusals || len(keyless) > 0 || plan.Warnings.Has(ComplaintEmptyPaper)
 	return plan, nil
 }
@@ -138,7 +139,7 @@ func (r ComplaintOpening) distinctListings(ctx context.Context, node complaintSe
 func (p *ComplaintOpeningPlan) Apply(ctx context.Context, author *client.Author) (ComplaintsOpened, error) {
 	unsent := p.Complaints[len(p.result.Complaints):]
 	for batch := range slices.Chunk(unsent, MaxComplaintsPerBatch) {
-		hubNode, size, err := client.FileComplaints(ctx, p.node, author, batch, p.route == ComplaintUnderOwnID)
+		hubNode, size, err := complaints.FileComplaints(ctx, p.node, author, batch, p.route == ComplaintUnderOwnID)
 		if err != nil {
 			return p.result, err
 		}
@@ -151,7 +152,7 @@ func (p *ComplaintOpeningPlan) Apply(ctx context.Context, author *client.Author)
 
 var emptyPaperHash = fmt.Sprintf("%x", sha256.Sum256(nil))
 
-func complaintContentWarnings(sealer *client.Sealer, content client.ComplaintContent) (warnings Warnings) {
+func complaintContentWarnings(sealer *complaints.Sealer, content client.ComplaintContent) (warnings Warnings) {
 	for _, paper := range content.Papers {
 		if paper.SHA256 == emptyPaperHash {
 			warnings.add(ComplaintEmptyPaper, i18n.Textf("document %s is empty; check that it is the right file", paper.Name))
@@ -164,7 +165,7 @@ func complaintContentWarnings(sealer *client.Sealer, content client.ComplaintCon
 }
 
 // complaintReaderWarnings warns once of each reader in keyless, which has reporting ids.
-func complaintReaderWarnings(sealer *client.Sealer, keyless []string) (warnings Warnings) {
+func complaintReaderWarnings(sealer *complaints.Sealer, keyless []string) (warnings Warnings) {
 	for _, reader := range slices.Compact(slices.Sorted(slices.Values(keyless))) {
 		switch {
 		case reader == sealer.Own:
@@ -210,7 +211,7 @@ func ComplaintRefusal(name string) Warning {
 
 // ComplaintStepRefusal is like [ComplaintRefusal], but for a later step of a complaint.
 func ComplaintStepRefusal(name string) Warning {
-	if err := client.ExplainActRefusal(name); err != nil {
+	if err := complaints.ExplainActRefusal(name); err != nil {
 		return Warning{Kind: ComplaintRefused, Text: i18n.Textf("%v", err)}
 	}
 	return ComplaintRefusal(name)

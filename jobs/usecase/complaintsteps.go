@@ -6,6 +6,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/complaints"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
@@ -42,7 +43,7 @@ type ComplaintStepsPlan struct {
 
 	request ComplaintAnswer
 	node    complaintAnswerer
-	sealer  *client.Sealer
+	sealer  *complaints.Sealer
 	keyless []string
 }
 
@@ -53,7 +54,7 @@ type ComplaintStep struct {
 	// records the author of a refused command too.
 	WrongParty error
 
-	share client.PreparedAct
+	share complaints.PreparedAct
 }
 
 // ComplaintStepsResult is the result of a [ComplaintStepsPlan].
@@ -86,7 +87,7 @@ var ErrComplaintChanged = problem.Errorf("act: the complaint has changed since y
 
 // Plan reads the complaints, and tries whether the text can be sealed.
 func (r ComplaintAnswer) Plan(ctx context.Context, node complaintAnswerer) (*ComplaintStepsPlan, error) {
-	sealer, err := client.NewSealer(ctx, node)
+	sealer, err := complaints.NewSealer(ctx, node)
 	if err != nil {
 		return nil, err
 	}
@@ -122,12 +123,12 @@ func (p *ComplaintStepsPlan) addAnswer(complaint *apiv1.Complaint) error {
 	}
 	step := ComplaintStep{Complaint: complaint}
 	if !r.ThroughHub {
-		step.WrongParty = client.ValidateComplaintParty(complaint, r.Answer.Act, p.sealer.Own, p.sealer.Hub)
+		step.WrongParty = complaints.ValidateComplaintParty(complaint, r.Answer.Act, p.sealer.Own, p.sealer.Hub)
 	} else if err := r.validateForHub(complaint); err != nil {
 		return err
 	}
 	p.Steps = append(p.Steps, step)
-	needsAuditor := client.NeedsAuditor(complaint, r.Answer.Act, p.sealer.Hub)
+	needsAuditor := complaints.NeedsAuditor(complaint, r.Answer.Act, p.sealer.Hub)
 	p.NeedsAuditor = p.NeedsAuditor || needsAuditor
 	if step.WrongParty != nil {
 		return nil
@@ -145,15 +146,15 @@ func (r ComplaintAnswer) validateForHub(complaint *apiv1.Complaint) error {
 		return problem.Usage.Errorf("receipt: with a receipt number, you can only send documents or withdraw the complaint; %s",
 			problem.Remedy("use --send-papers or --cancel", "choose one of these responses"))
 	}
-	if err := client.VerifyReceipt(complaint, r.Receipt); err != nil {
+	if err := complaints.VerifyReceipt(complaint, r.Receipt); err != nil {
 		return err
 	}
-	return client.ValidateForwardedAct(complaint, r.Answer.Act)
+	return complaints.ValidateForwardedAct(complaint, r.Answer.Act)
 }
 
 // Plan seals the keys of the texts. It reads the profile's sealing keys.
 func (r ComplaintSharing) Plan(ctx context.Context, node complaintAnswerer) (*ComplaintStepsPlan, error) {
-	sealer, err := client.NewSealer(ctx, node)
+	sealer, err := complaints.NewSealer(ctx, node)
 	if err != nil {
 		return nil, err
 	}
@@ -174,7 +175,7 @@ func (r ComplaintSharing) Plan(ctx context.Context, node complaintAnswerer) (*Co
 		if step.Complaint, err = plan.read(ctx, id); err != nil {
 			return nil, err
 		}
-		step.WrongParty = client.ValidateComplaintParty(step.Complaint, risk.ShareKeys, sealer.Own, sealer.Hub)
+		step.WrongParty = complaints.ValidateComplaintParty(step.Complaint, risk.ShareKeys, sealer.Own, sealer.Hub)
 		if step.WrongParty == nil {
 			if step.share, err = sealer.PrepareShare(node.Profile(), step.Complaint, readers...); err != nil {
 				return nil, problem.Errorf("complaint %s: %w", id, err)
@@ -185,8 +186,8 @@ func (r ComplaintSharing) Plan(ctx context.Context, node complaintAnswerer) (*Co
 	return plan, nil
 }
 
-func (r ComplaintSharing) readerIDs(sealer *client.Sealer) (ids []string, err error) {
-	const maxReaders = client.MaxReaders - 2 // PrepareShare adds up to two readers of its own
+func (r ComplaintSharing) readerIDs(sealer *complaints.Sealer) (ids []string, err error) {
+	const maxReaders = complaints.MaxReaders - 2 // PrepareShare adds up to two readers of its own
 	if len(r.Readers) > 0 && sealer.Own != sealer.Hub {
 		return nil, problem.Usage.Errorf("with: only the hub can share complaint texts with other institutions")
 	}
@@ -245,7 +246,7 @@ func (p *ComplaintStepsPlan) findOpenComplaints(ctx context.Context) (ids []risk
 			if err != nil {
 				return err
 			}
-			if client.ValidateComplaintParty(complaint, risk.ShareKeys, p.sealer.Own, p.sealer.Hub) == nil {
+			if complaints.ValidateComplaintParty(complaint, risk.ShareKeys, p.sealer.Own, p.sealer.Hub) == nil {
 				ids = append(ids, id)
 			}
 		}
@@ -270,7 +271,7 @@ func (p *ComplaintStepsPlan) Apply(ctx context.Context, author *client.Author) (
 		return result, err
 	}
 	result.Warnings = complaintReaderWarnings(p.sealer, keyless)
-	sent, size, err := client.SendActs(ctx, author, acts...)
+	sent, size, err := complaints.SendActs(ctx, author, acts...)
 	if err != nil {
 		return result, err
 	}
@@ -280,7 +281,7 @@ func (p *ComplaintStepsPlan) Apply(ctx context.Context, author *client.Author) (
 }
 
 // seal seals the answers for the author's cosigners too. It returns those of them who have no key.
-func (p *ComplaintStepsPlan) seal(author *client.Author) (acts []client.PreparedAct, keyless []string, err error) {
+func (p *ComplaintStepsPlan) seal(author *client.Author) (acts []complaints.PreparedAct, keyless []string, err error) {
 	for _, step := range p.Steps {
 		switch {
 		case step.WrongParty != nil:
@@ -298,7 +299,7 @@ func (p *ComplaintStepsPlan) seal(author *client.Author) (acts []client.Prepared
 	return acts, slices.DeleteFunc(keyless, func(reader string) bool { return slices.Contains(p.keyless, reader) }), nil
 }
 
-func (p *ComplaintStepsPlan) addOutcomes(ctx context.Context, result *ComplaintStepsResult, sent []client.ActResult) {
+func (p *ComplaintStepsPlan) addOutcomes(ctx context.Context, result *ComplaintStepsResult, sent []complaints.ActResult) {
 	refusals := map[string]string{}
 	for _, act := range sent {
 		refusals[act.Complaint.String()] = act.Refusal

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/days"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
@@ -38,7 +39,7 @@ var ErrDaysDiffer = problem.Errorf("the files would change days that were closed
 // DaysPlan says what closing would do to each day.
 type DaysPlan struct {
 	Caveats
-	Days []client.CloseDayResult // with the states of [client.CompareDays]
+	Days []days.CloseDayResult // with the states of [days.CompareDays]
 
 	request CloseDays
 	node    *client.Client
@@ -53,7 +54,7 @@ func (r CloseDays) PlanWithoutNode() (*DaysPlan, error) {
 	}
 	plan.noteZone(nil)
 	for _, day := range plan.days {
-		plan.Days = append(plan.Days, client.CloseDayResult{
+		plan.Days = append(plan.Days, days.CloseDayResult{
 			Date:          day.Date,
 			Payments:      day.Payments(),
 			Amounts:       day.Amounts(),
@@ -81,7 +82,7 @@ func (r CloseDays) Plan(ctx context.Context, node *client.Client) (*DaysPlan, er
 	if err := plan.renameWallets(ctx); err != nil {
 		return nil, err
 	}
-	if plan.Days, err = client.CompareDays(ctx, node, plan.days, r.Correct, r.Now); err != nil {
+	if plan.Days, err = days.CompareDays(ctx, node, plan.days, r.Correct, r.Now); err != nil {
 		return nil, err
 	}
 	return plan, nil
@@ -91,7 +92,7 @@ func (r CloseDays) newPlan() (*DaysPlan, error) {
 	if count := len(r.Totals.Faults); count > 0 {
 		return nil, problem.Errorf("file: %s cannot be read, so no day was closed; correct the file", i18n.Count(count, "row"))
 	}
-	plan := &DaysPlan{request: r, days: r.Totals.Book.Days(), Days: []client.CloseDayResult{}}
+	plan := &DaysPlan{request: r, days: r.Totals.Book.Days(), Days: []days.CloseDayResult{}}
 	for _, date := range r.EmptyDays {
 		if err := plan.addEmptyDay(date); err != nil {
 			return nil, err
@@ -190,7 +191,7 @@ func (p *DaysPlan) renameWallets(ctx context.Context) error {
 	if !slices.ContainsFunc(p.days, func(day figures.Day) bool { return day.HasWallets() }) {
 		return nil
 	}
-	namer, err := client.NewWalletNamer(ctx, p.node)
+	namer, err := days.NewWalletNamer(ctx, p.node)
 	if err != nil {
 		return err
 	}
@@ -204,22 +205,22 @@ func (p *DaysPlan) renameWallets(ctx context.Context) error {
 }
 
 // Apply closes the days. It returns the days also with [ErrDaysDiffer].
-func (p *DaysPlan) Apply(ctx context.Context, findAuthor func() (*client.Author, error)) (days []client.CloseDayResult, err error) {
+func (p *DaysPlan) Apply(ctx context.Context, findAuthor func() (*client.Author, error)) (results []days.CloseDayResult, err error) {
 	author, err := findAuthor()
 	if err != nil {
 		return nil, err
 	}
-	if days, err = client.CloseDays(ctx, p.node, p.days, p.request.Correct, p.request.Now); err != nil {
+	if results, err = days.CloseDays(ctx, p.node, p.days, p.request.Correct, p.request.Now); err != nil {
 		return nil, err
 	}
-	if slices.ContainsFunc(days, func(day client.CloseDayResult) bool { return day.State == "differs" }) {
-		return days, ErrDaysDiffer
+	if slices.ContainsFunc(results, func(day days.CloseDayResult) bool { return day.State == "differs" }) {
+		return results, ErrDaysDiffer
 	}
 	// If we stop here, the same request finds the days unchanged, and records their hashes.
-	first, last := days[0].Date, days[len(days)-1].Date
-	if _, err := client.CommitDays(ctx, p.node, author, first, last); err != nil {
+	first, last := results[0].Date, results[len(results)-1].Date
+	if _, err := days.CommitDays(ctx, p.node, author, first, last); err != nil {
 		return nil, problem.Errorf("the days are closed, but their hashes are not in the ledger: %w; %s", err,
 			problem.Remedy("run the command again", "send the file again"))
 	}
-	return days, nil
+	return results, nil
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/days"
 	"github.com/risknet/risknet/jobs/usecase"
 )
 
@@ -15,7 +16,7 @@ func daysTotals(files usecase.DayFiles, table string) (*usecase.DayTotals, error
 	if err != nil || table == "" {
 		return totals, err
 	}
-	options := client.SettlementRowOptions(client.RowOptions{Format: client.FormatCSV, Zone: time.UTC})
+	options := days.SettlementRowOptions(client.RowOptions{Format: client.FormatCSV, Zone: time.UTC})
 	rows, err := client.NewRowReader(strings.NewReader(table), options)
 	if err != nil {
 		return nil, err

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/days"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk/figures"
 )
@@ -20,7 +21,7 @@ type DayFiles struct {
 
 // DayTotals adds up the payments of files by day.
 type DayTotals struct {
-	*client.SettlementReader
+	*days.SettlementReader
 	Faults []DayFault
 
 	isCurrencyGiven bool
@@ -40,7 +41,7 @@ func NewDayTotals(files DayFiles) (*DayTotals, error) {
 	if err != nil {
 		return nil, problem.Usage.Errorf("currency: %q is not known; use an ISO 4217 code, such as CNY", files.Currency)
 	}
-	reader := &client.SettlementReader{Currency: currency, Several: files.AreSeveral}
+	reader := &days.SettlementReader{Currency: currency, Several: files.AreSeveral}
 	if reader.Amounts, err = client.ParseAmountUnit(files.Amounts); err != nil {
 		return nil, problem.Usage.Wrap(err)
 	}
@@ -52,7 +53,7 @@ func NewDayTotals(files DayFiles) (*DayTotals, error) {
 	return &DayTotals{SettlementReader: reader, isCurrencyGiven: files.Currency != ""}, nil
 }
 
-// AddPayments adds the payments of a file that was opened with [client.SettlementRowOptions].
+// AddPayments adds the payments of a file that was opened with [days.SettlementRowOptions].
 func (t *DayTotals) AddPayments(file string, rows *client.RowReader) error {
 	if err := t.beginFile(file, rows); err != nil {
 		return err
@@ -60,7 +61,7 @@ func (t *DayTotals) AddPayments(file string, rows *client.RowReader) error {
 	return t.ReadPayments(rows)
 }
 
-// SumEarlierTotals returns the figures of a file that was opened with [client.EarlierTotalsRowOptions].
+// SumEarlierTotals returns the figures of a file that was opened with [days.EarlierTotalsRowOptions].
 func (t *DayTotals) SumEarlierTotals(file string, rows *client.RowReader) ([]figures.Figure, error) {
 	if err := t.beginFile(file, rows); err != nil {
 		return nil, err

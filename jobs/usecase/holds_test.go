@@ -11,6 +11,7 @@ import (
 	"github.com/risknet/risknet/api/partner"
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/complaints"
 	"github.com/risknet/risknet/internal/testkit/await"
 	"github.com/risknet/risknet/jobs/ordertable"
 	"github.com/risknet/risknet/jobs/usecase"
@@ -209,7 +210,7 @@ func (p holdParties) testComplaint(t *testing.T) {
 	must(t, err)
 	p.awaitSync()
 
-	paper, err := client.NewDocumentInfo("lease.pdf", strings.NewReader(""), "member-2")
+	paper, err := complaints.NewDocumentInfo("lease.pdf", strings.NewReader(""), "member-2")
 	must(t, err)
 	request := usecase.ComplaintOpening{Listings: []risk.ListingID{listing, listing}, Ground: risk.NotMe, Route: usecase.ComplaintUnderOwnID}
 	request.Content.Papers = []client.DocumentInfo{paper}

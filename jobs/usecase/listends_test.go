@@ -14,6 +14,7 @@ import (
 	apilisting "github.com/risknet/risknet/api/listing"
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/complaints"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/jobs/usecase"
 	"github.com/risknet/risknet/risk"
@@ -103,12 +104,12 @@ func (l *lister) concede(listing *apiv1.Listing, ground risk.Ground) {
 	l.t.Helper()
 	id, err := risk.ParseItemID(listing.Id)
 	must(l.t, err)
-	_, complaint := client.NewComplaintReceipt()
+	_, complaint := complaints.NewComplaintReceipt()
 	filing := risk.Filing{Listing: id, Complaint: complaint, Ground: ground}
-	_, err = client.Complain(l.t.Context(), l.author, []client.PreparedComplaint{{Filing: filing, Words: risk.NewBody(nil)}})
+	_, err = complaints.Complain(l.t.Context(), l.author, []complaints.PreparedComplaint{{Filing: filing, Words: risk.NewBody(nil)}})
 	must(l.t, err)
 	answer := risk.ComplaintAnswer{Complaint: complaint, Act: risk.Concede}
-	_, err = client.AnswerComplaints(l.t.Context(), l.author, []client.PreparedAct{{ComplaintAnswer: answer, Words: risk.NewBody(nil)}})
+	_, err = complaints.AnswerComplaints(l.t.Context(), l.author, []complaints.PreparedAct{{ComplaintAnswer: answer, Words: risk.NewBody(nil)}})
 	must(l.t, err)
 }
 
@@ -518,9 +519,9 @@ func TestNoticeOfRemoval(t *testing.T) {
 	l.apply(l.file("other.txt", "0102/BOTH"))
 	disputed, err := risk.ParseItemID(l.current("0102/DISPUTED")[0].Id)
 	must(t, err)
-	_, id := client.NewComplaintReceipt()
+	_, id := complaints.NewComplaintReceipt()
 	filing := risk.Filing{Listing: disputed, Complaint: id, Ground: risk.WrongFacts}
-	_, err = client.Complain(t.Context(), l.author, []client.PreparedComplaint{{Filing: filing, Words: risk.NewBody(nil)}})
+	_, err = complaints.Complain(t.Context(), l.author, []complaints.PreparedComplaint{{Filing: filing, Words: risk.NewBody(nil)}})
 	must(t, err)
 	plan := l.lift("merchant,delisted", "0102/ONE,"+today, "0102/ONE,"+today, "0102/BOTH,"+today, "0102/DISPUTED,"+today,
 		"0102/STAYS,", "0102/LATER,"+l.inDays(5), "0102/UNKNOWN,"+today, "4711,"+today)

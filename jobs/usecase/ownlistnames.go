@@ -51,7 +51,7 @@ func MissingListWarnings(ctx context.Context, node ownListReader, source []byte)
 		if !slices.Contains(inForce, name) {
 			warnings.add(WarnMissingList, i18n.Textf(
 				"warning: your rules read the list %[1]q, which does not exist or has expired, so it is treated as empty; correct the name, or import it with risknet list import --only-here list:%[1]s%[2]s",
-				name, rules.SuggestText(name, inForce)))
+				name, problem.SuggestText(name, inForce)))
 		}
 	}
 	return warnings, nil

@@ -9,6 +9,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/complaints"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
@@ -188,7 +189,7 @@ func (p *ReleasePlan) Err() error {
 // Apply records the outcome, files the missing complaints, and then adds the exceptions. It returns the filed
 // complaints even after an error, because their receipts are stored nowhere. To retry, plan again: the
 // finished steps are skipped.
-func (p *ReleasePlan) Apply(ctx context.Context, author *client.Author, ground risk.Ground, comment string) ([]client.Objection, error) {
+func (p *ReleasePlan) Apply(ctx context.Context, author *client.Author, ground risk.Ground, comment string) ([]complaints.Objection, error) {
 	if err := p.Err(); err != nil {
 		return nil, err
 	}
@@ -234,7 +235,7 @@ func (p *ReleasePlan) recordOutcome(ctx context.Context) error {
 	return RecordOutcome(ctx, p.node, p.Decision, &apiv1.PaymentOutcome{Result: confirmedGood})
 }
 
-func (p *ReleasePlan) fileComplaints(ctx context.Context, author *client.Author, ground risk.Ground) ([]client.Objection, error) {
+func (p *ReleasePlan) fileComplaints(ctx context.Context, author *client.Author, ground risk.Ground) ([]complaints.Objection, error) {
 	ids := p.Undisputed()
 	if len(ids) == 0 {
 		return nil, nil
@@ -244,7 +245,7 @@ func (p *ReleasePlan) fileComplaints(ctx context.Context, author *client.Author,
 		return nil, err
 	}
 	opened, err := opening.Apply(ctx, author)
-	var filed []client.Objection
+	var filed []complaints.Objection
 	for _, complaint := range opened.Complaints {
 		switch complaint.Refusal {
 		case "":

@@ -264,7 +264,7 @@ func verifyStagedInstitutions(ctx context.Context, node explain.Node, institutio
 	}
 	err = problem.Errorf("institution: no node belongs to %s; use shadow, everywhere, off, or an institution listed by risknet cluster status",
 		strings.Join(missing, ", "))
-	if nearest := rules.Nearest(strings.ToLower(missing[0]), validNames); nearest != "" {
+	if nearest := problem.Nearest(strings.ToLower(missing[0]), validNames); nearest != "" {
 		return problem.Errorf("%w; did you mean %q?", err, nearest)
 	}
 	return err

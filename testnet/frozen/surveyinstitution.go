@@ -8,6 +8,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/days"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -83,7 +84,7 @@ func (s *surveyor) readDailyTotals(now time.Time) {
 	from, to := now.AddDate(-1, 0, 0).Format(time.DateOnly), now.Format(time.DateOnly)
 	encryptedDays, err := s.hub.KeptDays(s.ctx, from, to, false)
 	s.addError(err)
-	closedDays, unreadDays, err := client.DecryptDays(s.hub.Profile(), encryptedDays)
+	closedDays, unreadDays, err := days.DecryptDays(s.hub.Profile(), encryptedDays)
 	s.addError(err)
 	for _, remark := range unreadDays {
 		s.addError(fmt.Errorf("failed to read a day's submitted totals: %+v", remark))

@@ -14,6 +14,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/complaints"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -220,7 +221,7 @@ func (w *longRunNetwork) reportMerchants(institution string, names []string) {
 // complain files the complaints about merchants, and returns how many were refused.
 func (w *longRunNetwork) complain(disputed ...disputedMerchant) (refused int) {
 	w.Helper()
-	var complaints []client.PreparedComplaint
+	var prepared []complaints.PreparedComplaint
 	for _, m := range disputed {
 		w.complaints[m.name] = nil
 		for i, id := range w.listings[m.name] {
@@ -228,21 +229,21 @@ func (w *longRunNetwork) complain(disputed ...disputedMerchant) (refused int) {
 				continue
 			}
 			// Discard the complainant's secret receipt, and keep only the complaint id derived from it.
-			_, complaint := client.NewComplaintReceipt()
+			_, complaint := complaints.NewComplaintReceipt()
 			w.complaints[m.name] = append(w.complaints[m.name], complaint)
 			// Words is the text of the complaint, which is empty here.
-			complaints = append(complaints, client.PreparedComplaint{Filing: risk.Filing{Listing: id, Complaint: complaint, Ground: risk.WrongFacts}, Words: risk.NewBody(nil)})
+			prepared = append(prepared, complaints.PreparedComplaint{Filing: risk.Filing{Listing: id, Complaint: complaint, Ground: risk.WrongFacts}, Words: risk.NewBody(nil)})
 		}
 	}
 	return countRefusals(w.runAs("member-3", func(ctx context.Context, _ *client.Client, a *client.Author) (*apiv1.Receipt, error) {
-		return client.Complain(ctx, a, complaints)
+		return complaints.Complain(ctx, a, prepared)
 	}))
 }
 
 // sendAnswers sends the answers that are planned for today.
 func (w *longRunNetwork) sendAnswers() {
 	w.Helper()
-	answers := map[string][]client.PreparedAct{}
+	answers := map[string][]complaints.PreparedAct{}
 	for _, m := range complaintCases {
 		answer, hasAnswer := m.answers[w.day]
 		if !hasAnswer {
@@ -259,12 +260,12 @@ func (w *longRunNetwork) sendAnswers() {
 			if answer.Complaint = id; m.name == "a reporter has left" && i == 1 {
 				continue
 			}
-			answers[institution] = append(answers[institution], client.PreparedAct{ComplaintAnswer: answer, Words: risk.NewBody(nil)})
+			answers[institution] = append(answers[institution], complaints.PreparedAct{ComplaintAnswer: answer, Words: risk.NewBody(nil)})
 		}
 	}
 	for _, institution := range slices.Sorted(maps.Keys(answers)) {
 		receipt := w.runAs(institution, func(ctx context.Context, _ *client.Client, a *client.Author) (*apiv1.Receipt, error) {
-			return client.AnswerComplaints(ctx, a, answers[institution])
+			return complaints.AnswerComplaints(ctx, a, answers[institution])
 		})
 		if n := countRefusals(receipt); n > 0 {
 			w.Errorf("day %d: %d answers from %s were refused: %v", w.day, n, institution, receipt.Outcomes)

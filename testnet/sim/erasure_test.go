@@ -16,6 +16,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/complaints"
 	"github.com/risknet/risknet/client/sealed"
 	"github.com/risknet/risknet/node"
 	"github.com/risknet/risknet/node/base/config"
@@ -226,7 +227,7 @@ func TestSealedTextsAreErasedFromFilesAndBackups(t *testing.T) {
 // decrypt.
 func (w *longRunNetwork) fileSealedComplaint(name string) (id risk.ID, ciphertext []byte) {
 	w.Helper()
-	_, id = client.NewComplaintReceipt()
+	_, id = complaints.NewComplaintReceipt()
 	w.runAs("member-2", func(ctx context.Context, c *client.Client, a *client.Author) (*apiv1.Receipt, error) {
 		keys, reporters, err := c.SealingKeys(ctx, w.listings[name][0])
 		if err != nil {
@@ -237,7 +238,7 @@ func (w *longRunNetwork) fileSealedComplaint(name string) (id risk.ID, ciphertex
 			return nil, err
 		}
 		ciphertext = sealedBody.Data
-		return client.Complain(ctx, a, []client.PreparedComplaint{{Filing: risk.Filing{Listing: w.listings[name][0], Complaint: id, Ground: risk.WrongFacts}, Words: sealedBody}})
+		return complaints.Complain(ctx, a, []complaints.PreparedComplaint{{Filing: risk.Filing{Listing: w.listings[name][0], Complaint: id, Ground: risk.WrongFacts}, Words: sealedBody}})
 	})
 	return id, ciphertext
 }

@@ -14,6 +14,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/days"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/risk/figures"
 )
@@ -62,7 +63,7 @@ func (c *dailyTotalsNetwork) closeDay(institution, date string, amount int64) er
 		c.Fatal(err)
 	}
 	return c.runAt(institution, func(ctx context.Context, node *client.Client) error {
-		_, err := client.CloseDays(ctx, node, book.Days(), false, time.Now())
+		_, err := days.CloseDays(ctx, node, book.Days(), false, time.Now())
 		return err
 	})
 }
@@ -72,7 +73,7 @@ func (c *dailyTotalsNetwork) wantMonthReport(institution, want string) {
 	c.Helper()
 	var got string
 	if err := c.runAt(institution, func(ctx context.Context, node *client.Client) error {
-		m, err := client.BuildMonthReport(ctx, node, "2000-01", time.Now())
+		m, err := days.BuildMonthReport(ctx, node, "2000-01", time.Now())
 		if err == nil {
 			isUninvolved := func(r figures.Remark) bool { return !slices.Contains(m.Institutions, r.Institution) }
 			got = fmt.Sprintf("closed %d, late %v, missing %v", m.Closed, m.Late, slices.DeleteFunc(m.Missing, isUninvolved))

@@ -15,6 +15,7 @@ import (
 	"github.com/risknet/risknet/api/partner"
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/complaints"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -52,8 +53,8 @@ func (network *paymentNetwork) concede(merchant string) {
 		network.Fatal(err)
 	}
 	// Words is the text of the answer, which is empty here.
-	answer := client.PreparedAct{ComplaintAnswer: risk.ComplaintAnswer{Complaint: network.complaints[merchant][0], Act: risk.Concede}, Words: risk.NewBody(nil)}
-	if _, err := client.AnswerComplaints(context.Background(), author, []client.PreparedAct{answer}); err != nil {
+	answer := complaints.PreparedAct{ComplaintAnswer: risk.ComplaintAnswer{Complaint: network.complaints[merchant][0], Act: risk.Concede}, Words: risk.NewBody(nil)}
+	if _, err := complaints.AnswerComplaints(context.Background(), author, []complaints.PreparedAct{answer}); err != nil {
 		network.Fatal(err)
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/complaints"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/jobs/usecase"
@@ -222,7 +223,7 @@ func (h *Handlers) answersNeedingReceipt(pc *web.Page, complaint *apiv1.Complain
 	} {
 		act, err := risk.ParseComplaintAct(answer.Value)
 		// Skip answers that cannot be forwarded now.
-		if err != nil || client.ValidateForwardedAct(complaint, act) != nil ||
+		if err != nil || complaints.ValidateForwardedAct(complaint, act) != nil ||
 			act == risk.Cancel && pc.Method == http.MethodGet && !pc.URL.Query().Has("shown") {
 			continue
 		}

@@ -11,6 +11,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/complaints"
 	"github.com/risknet/risknet/console/internal/listings"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/risk"
@@ -214,7 +215,7 @@ func (h *Handlers) possibleAnswers(pc *web.Page, complaint *apiv1.Complaint, hub
 	canReporterAnswer := slices.ContainsFunc(institutions, func(i *apiv1.Institution) bool {
 		return i.Reporter == complaint.Reporter && i.Stage == risk.StageLive.String()
 	})
-	for _, act := range client.AllowedActs(complaint, h.Node.Profile().Reporter, hub, canReporterAnswer) {
+	for _, act := range complaints.AllowedActs(complaint, h.Node.Profile().Reporter, hub, canReporterAnswer) {
 		switch act {
 		case risk.Concede:
 			answers = append(answers, web.Option{

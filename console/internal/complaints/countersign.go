@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/admin"
 	"github.com/risknet/risknet/console/internal/signing"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/internal/problem"
@@ -166,7 +167,7 @@ func (h *Handlers) parseDecisionDraft(pc *web.Page, page *countersignView) (*cli
 			}
 		}
 	}
-	_, page.Comment = client.ParseCommitmentOpenings(draft.Comment) // omit the lines that map reporter ids to names
+	_, page.Comment = admin.ParseCommitmentOpenings(draft.Comment) // omit the lines that map reporter ids to names
 	encodedText, err := json.Marshal(text)
 	page.DraftJSON = string(encodedText)
 	return draft, err

@@ -8,6 +8,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/complaints"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/risk"
 )
@@ -53,8 +54,8 @@ func (h *Handlers) submitForwardedRequests(pc *web.Page) error {
 	results := &forwardingResults{}
 	h.KeysMu.RLock()
 	defer h.KeysMu.RUnlock()
-	_, err = client.HandleForwardedRequests(pc.Context(), h.Node, func(request *client.ForwardedRequest) error {
-		handled, err := client.HandleRequest(pc.Context(), author, request.Text)
+	_, err = complaints.HandleForwardedRequests(pc.Context(), h.Node, func(request *client.ForwardedRequest) error {
+		handled, err := complaints.HandleRequest(pc.Context(), author, request.Text)
 		for _, c := range handled.Opened {
 			results.add(request.Institution, c.Complaint, c.Listing.String(), complaintRefusalText(pc.Locale, c.Refusal))
 		}

@@ -8,7 +8,7 @@ import (
 	"strconv"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/complaints"
 	"github.com/risknet/risknet/console/internal/payments"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/internal/sys/wallclock"
@@ -48,8 +48,8 @@ func (h *Handlers) showNotice(pc *web.Page, decision *apiv1.Decision, noticeURL,
 		receipts = h.objections.receipts(number)
 	}
 	page := &noticeView{Language: noticeLocale.LanguageTag(), OtherLanguageURL: web.URL(noticeURL, otherQuery)}
-	notice, err := client.NoticeOf(decision, h.Node.Profile().Institution, receipts, noticeLocale.Chinese)
-	if errors.Is(err, client.ErrNoticeForbidden) {
+	notice, err := complaints.NoticeOf(decision, h.Node.Profile().Institution, receipts, noticeLocale.Chinese)
+	if errors.Is(err, complaints.ErrNoticeForbidden) {
 		page.IsForbidden = true
 		return pc.Render(http.StatusOK, "wayout.html", "Customer notice", sharedURL, page)
 	}
@@ -68,7 +68,7 @@ func (h *Handlers) showNotice(pc *web.Page, decision *apiv1.Decision, noticeURL,
 		}
 		page.Sections = append(page.Sections, section)
 	}
-	if _, err := client.DisclosableListings(decision); err == nil && decision.Id != "" && len(receipts) == 0 {
+	if _, err := complaints.DisclosableListings(decision); err == nil && decision.Id != "" && len(receipts) == 0 {
 		page.ObjectionURL = web.URL("complaints/new", url.Values{"decision": {decision.Id}})
 	}
 	return pc.Render(http.StatusOK, "wayout.html", "Customer notice", sharedURL, page)

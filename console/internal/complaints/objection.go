@@ -11,6 +11,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/complaints"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/jobs/usecase"
 	"github.com/risknet/risknet/risk"
@@ -179,11 +180,11 @@ func (h *Handlers) disputedListings(
 	if err != nil {
 		return nil, nil, err
 	}
-	ids, err = client.DisclosableListings(decision)
+	ids, err = complaints.DisclosableListings(decision)
 	switch {
-	case errors.Is(err, client.ErrNoticeForbidden):
+	case errors.Is(err, complaints.ErrNoticeForbidden):
 		err = web.Errorf("decision: its only reasons concern money laundering. The law forbids disclosing such a report to the person, so you cannot issue a receipt for an appeal either; ask your compliance officer")
-	case errors.Is(err, client.ErrNoListing):
+	case errors.Is(err, complaints.ErrNoListing):
 		err = web.Errorf("decision: none of its reasons is a listing. Your own rules or exceptions stopped the payment, so your institution decides on the appeal itself")
 	}
 	return ids, decision.Answer, err
@@ -211,7 +212,7 @@ func (h *Handlers) prepareObjection(pc *web.Page, form url.Values) error {
 	if obj.plan, err = obj.request.Plan(pc.Context(), h.Node); err != nil {
 		return explainSealingError(err)
 	}
-	if len(client.AcceptableComplaints(obj.plan.Complaints)) == 0 {
+	if len(complaints.AcceptableComplaints(obj.plan.Complaints)) == 0 {
 		return errors.New(complaintRefusalText(pc.Locale, obj.plan.Complaints[0].Refusal))
 	}
 	number := strconv.Itoa(h.objections.add(obj))
@@ -271,7 +272,7 @@ func (h *Handlers) showObjection(pc *web.Page, formErr error) error {
 			listings = append(listings, complaint.Listing.String())
 		}
 		page.Receipts = append(page.Receipts, receiptView{
-			client.ReceiptText(complaint.Receipt),
+			complaints.ReceiptText(complaint.Receipt),
 			complaint.Complaint.String(),
 			complaint.Listing.String(),
 			complaintRefusalText(pc.Locale, complaint.Refusal),
@@ -333,7 +334,7 @@ func (s *objectionStore) receipts(number string) (receipts []string) {
 	defer obj.mu.Unlock()
 	for _, complaint := range obj.plan.Complaints {
 		if obj.isSent && complaint.Refusal == "" {
-			receipts = append(receipts, client.ReceiptText(complaint.Receipt))
+			receipts = append(receipts, complaints.ReceiptText(complaint.Receipt))
 		}
 	}
 	return receipts

@@ -11,6 +11,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/complaints"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/risk/mask"
 )
@@ -81,7 +82,7 @@ func readFormWithAttachments(pc *web.Page, holder string) (form url.Values, err 
 		if part.FileName() == "" {
 			continue // no file was chosen
 		}
-		paper, err := client.NewDocumentInfo(cleanFileName(part.FileName()), part, holder)
+		paper, err := complaints.NewDocumentInfo(cleanFileName(part.FileName()), part, holder)
 		if err != nil {
 			return form, explainPapersError(err)
 		}

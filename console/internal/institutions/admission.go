@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/admin"
 	"github.com/risknet/risknet/console/internal/signing"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/internal/problem"
@@ -61,7 +62,7 @@ func (h *Handlers) admitInstitution(pc *web.Page) error {
 // case it also saves the secret record that links the institution's name to its pseudonymous
 // reporter id. Package client calls this record an opening.
 func (h *Handlers) writeApplicationOrAdmit(pc *web.Page, name, fileName string, text []byte) error {
-	key, err := client.ReadPublicKey(fileName, text)
+	key, err := admin.ReadPublicKey(fileName, text)
 	if err != nil {
 		return problem.InField("file", err)
 	}
@@ -69,17 +70,17 @@ func (h *Handlers) writeApplicationOrAdmit(pc *web.Page, name, fileName string, 
 	if err != nil {
 		return problem.InField("role", err)
 	}
-	admission := client.Admission{Name: name, Role: role, Keys: []risk.PublicKey{key}}
+	admission := admin.Admission{Name: name, Role: role, Keys: []risk.PublicKey{key}}
 	if pc.PostForm.Get("do") == "admit" {
 		return h.signing.SubmitCommand(pc, &signing.Command{
 			NeedsQuorum: true,
 			ResultURL:   "institutions",
 		}, func(author *client.Author) error {
-			opening, _, err := client.Admit(pc.Context(), author, admission)
+			opening, _, err := admin.Admit(pc.Context(), author, admission)
 			if _, isDraft := errors.AsType[*client.AddedToDraftError](err); err != nil && !isDraft {
 				return err
 			}
-			if openingErr := client.AddOpening(h.InstitutionNamesPath,
+			if openingErr := admin.AddOpening(h.InstitutionNamesPath,
 				client.NamedCommitmentOpening{CommitmentOpening: opening, Name: name}); openingErr != nil {
 				return openingErr // the opening is the only link between name and reporter id
 			}
@@ -90,7 +91,7 @@ func (h *Handlers) writeApplicationOrAdmit(pc *web.Page, name, fileName string, 
 	if err != nil {
 		return err
 	}
-	application, err := client.Draft(author, admission)
+	application, err := admin.Draft(author, admission)
 	if err != nil {
 		return err
 	}
@@ -107,7 +108,7 @@ func (h *Handlers) writeApplicationOrAdmit(pc *web.Page, name, fileName string, 
 // sendApplication submits an application signed by the applicant. It then records the institution's
 // name in openings.txt, which links names to reporter ids.
 func (h *Handlers) sendApplication(pc *web.Page, name string, text []byte) error {
-	application, params, err := client.ParseApplication(text)
+	application, params, err := admin.ParseApplication(text)
 	if err != nil {
 		return err
 	}
@@ -125,7 +126,7 @@ func (h *Handlers) sendApplication(pc *web.Page, name string, text []byte) error
 		CommitmentOpening: client.CommitmentOpening{Reporter: params.Reporter, Salt: application.Salt},
 		Name:              name,
 	}
-	if err := client.AddOpening(h.InstitutionNamesPath, opening); err != nil {
+	if err := admin.AddOpening(h.InstitutionNamesPath, opening); err != nil {
 		return err
 	}
 	return pc.Redirect("institutions/" + params.Reporter.String())

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/admin"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/jobs/usecase"
@@ -24,7 +25,7 @@ func (h *Handlers) handleConformance(pc *web.Page) error {
 		return err
 	}
 	if pc.PostForm.Get("do") != "run" {
-		if _, err = h.Node.ProveNode(pc.Context(), node, text); err != nil {
+		if _, err = admin.ProveNode(pc.Context(), h.Node, node, text); err != nil {
 			return problem.InField("file", err)
 		}
 		if err := os.WriteFile(candidate.ReportPath(), text, 0o600); err != nil {
@@ -51,13 +52,13 @@ func (h *Handlers) runConformance(
 	l web.Locale,
 	author *client.Author,
 	candidate usecase.AdmissionCandidate,
-) (*client.Conformance, error) {
+) (*admin.Conformance, error) {
 	t.SetProgress(web.Progress{Text: l.Translate("Listing identifiers that are used only for the test.")})
 	keys, err := h.Node.FreshKeyring(ctx)
 	if err != nil {
 		return nil, err
 	}
-	if _, err := client.PublishConformance(ctx, author, keys); err != nil {
+	if _, err := admin.PublishConformance(ctx, author, keys); err != nil {
 		return nil, err
 	}
 	t.SetProgress(web.Progress{Text: l.Translate("The institution's node is catching up.")})
@@ -72,13 +73,13 @@ func (h *Handlers) runConformance(
 
 // conformanceView is the result of a conformance test.
 type conformanceView struct {
-	*client.Conformance
+	*admin.Conformance
 	Reporter string
 	File     string
 }
 
 func (h *Handlers) conformancePage(pc *web.Page) error {
-	report, err := web.TaskResult[*client.Conformance](pc, "task", "Conformance test")
+	report, err := web.TaskResult[*admin.Conformance](pc, "task", "Conformance test")
 	if report == nil || err != nil {
 		return err
 	}

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/admin"
 	"github.com/risknet/risknet/console/internal/network"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/risk"
@@ -102,7 +102,7 @@ func (h *Handlers) readAllInstitutions(pc *web.Page) ([]institutionRow, error) {
 	if err != nil {
 		return nil, err
 	}
-	openings, err := client.LoadOpenings(h.InstitutionNamesPath)
+	openings, err := admin.LoadOpenings(h.InstitutionNamesPath)
 	if err != nil {
 		return nil, err
 	}
@@ -116,7 +116,7 @@ func (h *Handlers) readAllInstitutions(pc *web.Page) ([]institutionRow, error) {
 	}
 	var rows []institutionRow
 	for _, institution := range institutions {
-		name := client.InstitutionName(openings, institution)
+		name := admin.InstitutionName(openings, institution)
 		row := institutionRow{Institution: institution, Name: names.DisplayName(institution.Reporter), Accuracy: "–"}
 		if institution.Reported > 0 {
 			row.Accuracy = formatPerMille(institution.Precision)

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/admin"
 	"github.com/risknet/risknet/console/internal/signing"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/internal/problem"
@@ -40,7 +41,7 @@ func (h *Handlers) buildPurposesCommand(pc *web.Page, values url.Values) (*signi
 	}
 	comment := strings.TrimSpace(values.Get("comment"))
 	chosen := values["purposes"]
-	wanted, err := client.ParsePurposes(chosen)
+	wanted, err := admin.ParsePurposes(chosen)
 	if !values.Has("comment") && len(chosen) == 0 { // the form has not been submitted yet
 		chosen = strings.Split(institution.Purposes, "+")
 		wanted, err = client.PurposesOf(institution)

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/days"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/jobs/usecase"
 	"github.com/risknet/risknet/risk/figures"
@@ -74,7 +75,7 @@ func (h *Handlers) planDays(pc *web.Page, isCorrection bool) (plan *usecase.Days
 
 func addFile(pc *web.Page, totals *usecase.DayTotals) (notes []string, err error) {
 	rows, err := pc.OpenTable(func(in io.Reader, options client.RowOptions) (*client.RowReader, error) {
-		return client.NewRowReader(in, client.SettlementRowOptions(options))
+		return client.NewRowReader(in, days.SettlementRowOptions(options))
 	})
 	if err != nil {
 		return nil, err
@@ -118,7 +119,7 @@ func (h *Handlers) planClosing(pc *web.Page) (*web.Plan, error) {
 	return plan, nil
 }
 
-func describeDay(pc *web.Page, day client.CloseDayResult) string {
+func describeDay(pc *web.Page, day days.CloseDayResult) string {
 	totals := describeTotals(pc, day.Payments, day.Amounts)
 	switch {
 	case day.State == "differs":

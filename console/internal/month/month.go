@@ -13,6 +13,8 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/admin"
+	"github.com/risknet/risknet/client/days"
 	"github.com/risknet/risknet/console/internal/memo"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/internal/sys/wallclock"
@@ -82,13 +84,13 @@ func recentMonths(now time.Time) (months []string) {
 func (h *Handlers) readMonth(pc *web.Page, month string) (*figures.Month, error) {
 	h.KeysMu.RLock()
 	defer h.KeysMu.RUnlock()
-	m, err := client.BuildMonthReport(pc.Context(), h.Node, month, wallclock.Now())
+	m, err := days.BuildMonthReport(pc.Context(), h.Node, month, wallclock.Now())
 	if err == nil && h.Role == web.RoleAuditor {
-		openings, openingsErr := client.LoadOpenings(h.InstitutionNamesPath)
+		openings, openingsErr := admin.LoadOpenings(h.InstitutionNamesPath)
 		if openingsErr != nil {
 			return nil, openingsErr
 		}
-		err = client.AddMembersWithoutFigures(pc.Context(), h.Node, m, openings, wallclock.Now())
+		err = days.AddMembersWithoutFigures(pc.Context(), h.Node, m, openings, wallclock.Now())
 	}
 	if err != nil && len(h.Node.Profile().SealingKeys) == 0 {
 		if _, isCallError := errors.AsType[*client.CallError](err); !isCallError {
@@ -111,7 +113,7 @@ func (h *Handlers) startCountingNetworkActivity(month string) func(time.Duration
 		func() ([]figures.RiskStatistic, error) {
 			ctx, cancel := context.WithTimeout(h.Tasks.Context, web.RequestTimeout)
 			defer cancel()
-			counts, _ := client.RiskStatistics(ctx, h.Node, month) // only exports and the printable page show this error
+			counts, _ := days.RiskStatistics(ctx, h.Node, month) // only exports and the printable page show this error
 			return counts, nil
 		})
 }
@@ -121,7 +123,7 @@ func (h *Handlers) startCountingNetworkActivity(month string) func(time.Duration
 func (h *Handlers) readMonthWithCounts(pc *web.Page) (*figures.Month, error) {
 	m, err := h.readSelectedMonth(pc)
 	if err == nil {
-		m.Known, err = client.RiskStatistics(pc.Context(), h.Node, m.Name) // Known holds the network's own counts
+		m.Known, err = days.RiskStatistics(pc.Context(), h.Node, m.Name) // Known holds the network's own counts
 	}
 	return m, err
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/risknet/risknet/api/stored"
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/complaints"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/jobs/explain"
 	"github.com/risknet/risknet/jobs/usecase"
@@ -389,8 +390,8 @@ func adviceLimitText(l web.Locale, w *apiv1.AnswerWeight) string {
 
 // newCustomerGuidance returns what staff may tell the customer, or nil if the payment was not stopped.
 func (h *Handlers) newCustomerGuidance(pc *web.Page, decision *apiv1.Decision, a *AnswerView) *customerGuidance {
-	_, err := client.NoticeOf(decision, h.Node.Profile().Institution, nil, pc.Chinese)
-	if errors.Is(err, client.ErrNoticeForbidden) {
+	_, err := complaints.NoticeOf(decision, h.Node.Profile().Institution, nil, pc.Chinese)
+	if errors.Is(err, complaints.ErrNoticeForbidden) {
 		return &customerGuidance{IsForbidden: true}
 	}
 	if advice, _ := risk.ParseAdvice(a.Advice); err != nil || !payment.Stops(advice) {

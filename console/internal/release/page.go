@@ -7,7 +7,8 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/console/internal/complaints"
+	"github.com/risknet/risknet/client/complaints"
+	complaintpages "github.com/risknet/risknet/console/internal/complaints"
 	"github.com/risknet/risknet/console/internal/listings"
 	"github.com/risknet/risknet/console/internal/payments"
 	"github.com/risknet/risknet/console/internal/web"
@@ -59,7 +60,7 @@ func (h *Handlers) showRelease(pc *web.Page, formErr error) error {
 		Amount:       payments.PaymentAmount(pc.Locale, decision),
 		OtherReasons: describeOtherReasons(pc.Locale, decision),
 		Warning:      hidingWarning(pc.Locale),
-		Ground:       complaints.GroundField(pc.Locale),
+		Ground:       complaintpages.GroundField(pc.Locale),
 		NeedsOutcome: usecase.MayBeFalsePositive(decision) && decision.LastFinding() == nil,
 		Receipts:     h.receipts(decision.Id),
 	}
@@ -78,7 +79,7 @@ func (h *Handlers) receipts(decisionID string) (receipts []web.Option) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for _, complaint := range h.filed[decisionID] {
-		receipts = append(receipts, web.Option{Text: complaint.Listing.String(), Value: client.ReceiptText(complaint.Receipt)})
+		receipts = append(receipts, web.Option{Text: complaint.Listing.String(), Value: complaints.ReceiptText(complaint.Receipt)})
 	}
 	return receipts
 }

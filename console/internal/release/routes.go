@@ -5,7 +5,7 @@ import (
 	"embed"
 	"sync"
 
-	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/complaints"
 	"github.com/risknet/risknet/console/internal/payments"
 	"github.com/risknet/risknet/console/internal/web"
 )
@@ -20,12 +20,12 @@ type Handlers struct {
 
 	// mu is held during a release, so that the second request of a double click finds the work done.
 	mu    sync.Mutex
-	filed map[string][]client.Objection // by decision id; receipts are stored nowhere else
+	filed map[string][]complaints.Objection // by decision id; receipts are stored nowhere else
 }
 
 // New returns the handlers of one session.
 func New(session *web.Session, payments *payments.Handlers) *Handlers {
-	return &Handlers{Session: session, payments: payments, filed: map[string][]client.Objection{}}
+	return &Handlers{Session: session, payments: payments, filed: map[string][]complaints.Objection{}}
 }
 
 // Area returns the routes and templates of the pages.

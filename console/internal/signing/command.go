@@ -13,6 +13,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/admin"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/jobs/explain"
@@ -97,7 +98,7 @@ func NewEffectView(l web.Locale, effect *explain.Effect) EffectView {
 // openings.txt. Each line of that file, called an opening, links a pseudonymous reporter id to a
 // name.
 func (h *Handlers) newExplainer(pc *web.Page, subjects ...*explain.Subject) (*explain.Explainer, error) {
-	openings, err := client.LoadOpenings(h.InstitutionNamesPath)
+	openings, err := admin.LoadOpenings(h.InstitutionNamesPath)
 	if err != nil {
 		return nil, err
 	}
@@ -243,7 +244,7 @@ func (h *Handlers) draftComment(pc *web.Page, draft *client.CommandDraft) string
 	case *risk.Admit:
 		reporter = p.Reporter
 	}
-	openings, _ := client.LoadOpenings(h.InstitutionNamesPath)
+	openings, _ := admin.LoadOpenings(h.InstitutionNamesPath)
 	for _, o := range openings {
 		if fullComment := strings.TrimSpace(comment + "\n" + o.String()); o.Reporter == reporter &&
 			len(fullComment) <= risk.MaxTextBytes {
@@ -256,7 +257,7 @@ func (h *Handlers) draftComment(pc *web.Page, draft *client.CommandDraft) string
 // saveInstitutionNames copies the openings in a draft's comment to the local openings.txt. It skips
 // openings that do not match the ledger. See draftComment.
 func (h *Handlers) saveInstitutionNames(pc *web.Page, draft *client.CommandDraft) error {
-	draftOpenings, _ := client.ParseCommitmentOpenings(draft.Comment)
+	draftOpenings, _ := admin.ParseCommitmentOpenings(draft.Comment)
 	if len(draftOpenings) == 0 || h.InstitutionNamesPath == "" {
 		return nil
 	}
@@ -266,7 +267,7 @@ func (h *Handlers) saveInstitutionNames(pc *web.Page, draft *client.CommandDraft
 	}
 	for _, o := range draftOpenings {
 		if slices.ContainsFunc(institutions, o.Matches) {
-			if err := client.AddOpening(h.InstitutionNamesPath, o); err != nil {
+			if err := admin.AddOpening(h.InstitutionNamesPath, o); err != nil {
 				return err
 			}
 		}

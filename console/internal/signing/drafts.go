@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/admin"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/wallclock"
@@ -126,7 +127,7 @@ func (r *DraftRow) addSigners(pc *web.Page, draft *client.CommandDraft, ownKeys 
 	signedKeys, missingKeys := draft.Signers()
 	r.SignedBy = signerViews(signedKeys)
 	r.MissingSigners = signerViews(missingKeys)
-	_, r.Comment = client.ParseCommitmentOpenings(draft.Comment) // drops the institution names that draftComment appended
+	_, r.Comment = admin.ParseCommitmentOpenings(draft.Comment) // drops the institution names that draftComment appended
 	r.IsFullySigned = len(missingKeys) == 0
 	r.NeedsOwnSignature = slices.ContainsFunc(r.MissingSigners, func(s signerView) bool { return s.IsInProfile })
 	r.ExpiresMS = draft.EndsAt().UnixMilli()

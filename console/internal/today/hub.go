@@ -14,7 +14,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/days"
 	"github.com/risknet/risknet/console/internal/columnchart"
 	"github.com/risknet/risknet/console/internal/complaints"
 	"github.com/risknet/risknet/console/internal/inbox"
@@ -399,17 +399,17 @@ func (h *Handlers) startReadingYesterday(now time.Time) func(time.Duration) (*da
 		defer cancel()
 		date := now.AddDate(0, 0, -1).Format(time.DateOnly)
 		storedDays, err := h.Node.KeptDays(ctx, date, date, false)
-		var days []figures.Day
+		var totals []figures.Day
 		if err == nil {
 			h.KeysMu.RLock()
-			days, _, err = client.DecryptDays(h.Node.Profile(), storedDays)
+			totals, _, err = days.DecryptDays(h.Node.Profile(), storedDays)
 			h.KeysMu.RUnlock()
 		}
 		if err != nil {
 			return &dayTotals{readFailed: true}, nil //nolint:nilerr // the page leaves the figure out
 		}
 		sum := &dayTotals{}
-		for _, day := range days {
+		for _, day := range totals {
 			sum.institutions = append(sum.institutions, day.Institution)
 			for _, f := range day.Figures {
 				sum.payments += uint64(f.Count)

@@ -12,6 +12,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/admin"
 )
 
 // NamesByReporter maps pseudonymous reporter ids to display names.
@@ -27,7 +28,7 @@ func (s *Session) LoadNames(pc *Page) (NamesByReporter, error) {
 	}
 	var openings []client.NamedCommitmentOpening
 	if s.InstitutionNamesPath != "" {
-		if openings, err = client.LoadOpenings(s.InstitutionNamesPath); err != nil {
+		if openings, err = admin.LoadOpenings(s.InstitutionNamesPath); err != nil {
 			return nil, err
 		}
 	}
@@ -47,7 +48,7 @@ func (l Locale) buildNames(
 	institutions []*apiv1.Institution, openings []client.NamedCommitmentOpening, profile *client.Profile,
 ) NamesByReporter {
 	reporterNames := NamesByReporter{}
-	letters := client.InstitutionLetters(institutions)
+	letters := admin.InstitutionLetters(institutions)
 	for _, institution := range institutions {
 		reporterNames[institution.Reporter] = l.Translate("institution %s", letters[institution.Reporter])
 		if index := slices.IndexFunc(openings, func(o client.NamedCommitmentOpening) bool {
@@ -104,7 +105,7 @@ func (pc *Page) AddAliases(choices []InstitutionChoice) {
 	for i := range choices {
 		names[i] = choices[i].Name
 	}
-	aliasesByName := client.OtherInstitutionNames(directory, names)
+	aliasesByName := admin.OtherInstitutionNames(directory, names)
 	for i := range choices {
 		aliases := aliasesByName[choices[i].Name]
 		if choices[i].Aliases != "" {

@@ -9,6 +9,8 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/complaints"
+	"github.com/risknet/risknet/client/days"
 	"github.com/risknet/risknet/jobs/audit"
 	"github.com/risknet/risknet/jobs/explain"
 	"github.com/risknet/risknet/jobs/usecase"
@@ -33,8 +35,8 @@ type riskNode interface {
 	partnerNode
 	escrowNode
 	linkNode
-	client.RiskNode
-	client.ClosedDaySource
+	days.RiskNode
+	days.ClosedDaySource
 	explain.OwnRulesReader
 	Check(ctx context.Context, q *client.Question) (*apiv1.CheckResponse, error)
 	Decision(ctx context.Context, id string) (*apiv1.Decision, error)
@@ -81,7 +83,7 @@ type riskNode interface {
 // complaintNode is the part of the node API that the complaint pages use.
 type complaintNode interface {
 	client.SealingNode
-	client.ForwardedRequestSource // reads the requests that were forwarded to the hub
+	complaints.ForwardedRequestSource // reads the requests that were forwarded to the hub
 	Complaint(ctx context.Context, id string, size uint64) (*apiv1.Complaint, error)
 	Complaints(
 		ctx context.Context,
@@ -176,11 +178,6 @@ type admissionNode interface {
 	// KnowsItsReporter returns an error if the named node reports that it is not configured with
 	// its institution's reporter id.
 	KnowsItsReporter(ctx context.Context, name string) error
-	// ProveNode verifies that the node passed the conformance test. It returns the report's hash,
-	// which serves as the proof.
-	ProveNode(ctx context.Context, node *apiv1.Node, report []byte) (risk.Hash, error)
-	// ConformanceAt runs the conformance test against node. It returns the report and its JSON.
-	ConformanceAt(ctx context.Context, node *apiv1.Node, reporter string) (*client.Conformance, []byte, error)
 }
 
 // permitNode is the part of the node API for permits. A permit allows an acquirer to offer a

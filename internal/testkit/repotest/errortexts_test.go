@@ -28,14 +28,14 @@ var textSearchers = map[string]string{
 	"node/replica/renewal/peerchecks.go":  "alerts of crypto/tls have no exported type",
 	"rules/yamlreader.go":                 "errors of yaml have no type",
 
-	"client/checker.go":     "is of v0.1.0",
-	"client/conformance.go": "is of v0.1.0",
-	"client/question.go":    "is of v0.1.0",
-	"consensus/calls.go":    "is of v0.1.0",
-	"consensus/terms.go":    "is of v0.1.0",
-	"node/disk.go":          "is of v0.1.0",
-	"store/damage.go":       "is of v0.1.0",
-	"store/journal.go":      "is of v0.1.0",
+	"client/checker.go":           "is of v0.1.0",
+	"client/admin/conformance.go": "is of v0.1.0",
+	"client/question.go":          "is of v0.1.0",
+	"consensus/calls.go":          "is of v0.1.0",
+	"consensus/terms.go":          "is of v0.1.0",
+	"node/disk.go":                "is of v0.1.0",
+	"store/damage.go":             "is of v0.1.0",
+	"store/journal.go":            "is of v0.1.0",
 }
 
 var (

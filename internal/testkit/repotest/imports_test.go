@@ -41,6 +41,11 @@ var borders = []border{
 		to:   []string{"node/...", "store", "consensus/...", "github.com/dgraph-io/badger/...", "github.com/xuri/excelize/..."},
 	},
 	{
+		rule: "a program that only uses the client links no rule compiler",
+		from: []string{"client"},
+		to:   []string{"rules/..."},
+	},
+	{
 		rule: "ask sends JSON, and ties no program to versions of gRPC and protobuf",
 		from: []string{"ask"},
 		to:   []string{"api/...", "google.golang.org/..."},

@@ -16,6 +16,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/frauds"
 	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/internal/testkit/quicktests"
 	"github.com/risknet/risknet/risk"
@@ -232,13 +233,13 @@ func (g *gateway) compareHourlyRun() {
 		merchantOf[o.id] = o.merchant
 		lines = append(lines, fmt.Sprintf("%s,%s,%s,%s,%d,%s", o.id, o.createdAt.Format(time.RFC3339), o.merchant, payer, o.amount, o.status))
 	}
-	finder := &client.FraudFinder{Client: g.Client, Subjects: []string{"payee.merchant"}, Reporter: g.author.Reporter}
+	finder := &frauds.FraudFinder{Client: g.Client, Subjects: []string{"payee.merchant"}, Reporter: g.author.Reporter}
 	_, _, err := finder.Find(g.ctx, wallclock.Now().AddDate(0, 0, -180), wallclock.Now())
 	mustSucceed(err)
 	options := client.PaymentRowOptions(client.RowOptions{Format: client.FormatCSV})
 	options.Fields = append(options.Fields, "result")
 	counts := map[string]string{}
-	mustSucceed(finder.Choose(g.ctx, must(client.NewRowReader(strings.NewReader(strings.Join(lines, "\n")), options)), func(f client.Fraud) {
+	mustSucceed(finder.Choose(g.ctx, must(client.NewRowReader(strings.NewReader(strings.Join(lines, "\n")), options)), func(f frauds.Fraud) {
 		if match := payerCounts.FindStringSubmatch(f.Blame); match != nil {
 			counts[merchantOf[f.Transaction]] = match[1]
 		}

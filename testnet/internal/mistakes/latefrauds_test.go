@@ -14,6 +14,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/frauds"
 	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/internal/testkit/quicktests"
 	"github.com/risknet/risknet/node/base/config"
@@ -160,7 +161,7 @@ func reportFrauds(ctx context.Context, bank *party, sales []*sale, isComplete bo
 	}
 	now := wallclock.Now()
 	template := client.NewReport(0, now.Add(-20*time.Minute)) // as if the file took that long to read
-	finder := &client.FraudFinder{
+	finder := &frauds.FraudFinder{
 		Client: bank.Client, Subjects: []string{"payee.merchant"}, Reporter: bank.author.Reporter, Template: &template, IsFileComplete: isComplete,
 	}
 	_, _, err := finder.Find(ctx, now.AddDate(0, 0, -180), now)
@@ -168,7 +169,7 @@ func reportFrauds(ctx context.Context, bank *party, sales []*sale, isComplete bo
 	options := client.PaymentRowOptions(client.RowOptions{Format: client.FormatCSV})
 	options.Fields = append(options.Fields, "result")
 	var reports []string
-	mustSucceed(finder.Choose(ctx, must(client.NewRowReader(strings.NewReader(strings.Join(lines, "\n")), options)), func(f client.Fraud) {
+	mustSucceed(finder.Choose(ctx, must(client.NewRowReader(strings.NewReader(strings.Join(lines, "\n")), options)), func(f frauds.Fraud) {
 		if f.Left == "" {
 			reports = append(reports, merchants[f.Transaction]+": "+f.Blame)
 		}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/complaints"
 	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/risk"
 )
@@ -131,12 +132,12 @@ func (g *game) complain(s step) {
 		return
 	}
 	filer := g.acquirer[0]
-	_, id := client.NewComplaintReceipt()
+	_, id := complaints.NewComplaintReceipt()
 	filing := risk.Filing{Listing: must(risk.ParseItemID(l.Id)), Complaint: id, Ground: risk.WrongFacts}
 	g.tell("%s complains about %s", filer.name, g.now.name(l))
 	preview := must(filer.ComplaintRefusals(g.ctx, filing.Listing))
-	prepared := []client.PreparedComplaint{{Filing: filing, Words: risk.NewBody(nil)}}
-	result := must(client.Complain(g.ctx, filer.author, prepared)).Outcomes[0]
+	prepared := []complaints.PreparedComplaint{{Filing: filing, Words: risk.NewBody(nil)}}
+	result := must(complaints.Complain(g.ctx, filer.author, prepared)).Outcomes[0]
 	g.tellResult("%s %s", result.Status, result.Refusal)
 	g.verifyComplaintPreview(preview, result)
 	if result.Refusal == "" {
@@ -175,8 +176,8 @@ func (g *game) sendAnswer(p *party, c complaint, act risk.ComplaintAct) {
 	if act == risk.ConfirmListing {
 		answer.Basis = risk.FactsChecked
 	}
-	prepared := []client.PreparedAct{{ComplaintAnswer: answer, Words: risk.NewBody(nil)}}
-	result := must(client.AnswerComplaints(g.ctx, p.author, prepared)).Outcomes[0]
+	prepared := []complaints.PreparedAct{{ComplaintAnswer: answer, Words: risk.NewBody(nil)}}
+	result := must(complaints.AnswerComplaints(g.ctx, p.author, prepared)).Outcomes[0]
 	g.tellResult("%s %s", result.Status, result.Refusal)
 }
 

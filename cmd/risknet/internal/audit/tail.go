@@ -13,7 +13,6 @@ import (
 	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/jobs/audit"
 	"github.com/risknet/risknet/risk"
-	"github.com/risknet/risknet/rules"
 )
 
 // tailOptions holds the flags of "audit tail".
@@ -151,7 +150,7 @@ func warnOfUnknownCommandKind(cmd *cobra.Command, name string) {
 			names = append(names, kind.String())
 		}
 	}
-	if hint := rules.SuggestText(name, names); hint.String() != "" {
+	if hint := problem.SuggestText(name, names); hint.String() != "" {
 		cli.Note(cmd, "warning: kind: %q is not a kind of command, so no entry matches%s", name, hint)
 		return
 	}

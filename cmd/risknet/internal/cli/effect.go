@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/admin"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/jobs/explain"
 )
@@ -58,7 +59,7 @@ func (j *CommandEffectJSON) Print(w io.Writer) {
 }
 
 func NewExplainer(cmd *cobra.Command, c *client.Client, subjects []*explain.Subject) (*explain.Explainer, error) {
-	institutionNames, err := client.LoadOpenings(InstitutionNamesFile(cmd))
+	institutionNames, err := admin.LoadOpenings(InstitutionNamesFile(cmd))
 	if err != nil {
 		return nil, err
 	}

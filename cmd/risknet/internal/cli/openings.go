@@ -8,13 +8,14 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/admin"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
 // FindOpening returns the last line of openings.txt about a reporter id.
 func FindOpening(cmd *cobra.Command, reporter string) (client.NamedCommitmentOpening, error) {
-	openings, err := client.LoadOpenings(InstitutionNamesFile(cmd))
+	openings, err := admin.LoadOpenings(InstitutionNamesFile(cmd))
 	for _, opening := range slices.Backward(openings) {
 		if opening.Reporter.String() == reporter {
 			return opening, nil
@@ -35,7 +36,7 @@ func attachOpening(cmd *cobra.Command, draft *client.CommandDraft) {
 
 // SaveOpenings adds a draft's names to openings.txt, if the ledger confirms them.
 func SaveOpenings(cmd *cobra.Command, c *client.Client, draft *client.CommandDraft) {
-	openings, _ := client.ParseCommitmentOpenings(draft.Comment)
+	openings, _ := admin.ParseCommitmentOpenings(draft.Comment)
 	for _, opening := range openings {
 		if institution, err := c.FindInstitution(cmd.Context(), opening.Reporter.String()); err == nil && opening.Matches(institution) {
 			SaveOpening(cmd, opening)
@@ -45,7 +46,7 @@ func SaveOpenings(cmd *cobra.Command, c *client.Client, draft *client.CommandDra
 
 // SaveOpening only warns of a failure, because its command has succeeded.
 func SaveOpening(cmd *cobra.Command, opening client.NamedCommitmentOpening) {
-	if err := client.AddOpening(InstitutionNamesFile(cmd), opening); err != nil {
+	if err := admin.AddOpening(InstitutionNamesFile(cmd), opening); err != nil {
 		Note(cmd, "warning: %v", err)
 	}
 }

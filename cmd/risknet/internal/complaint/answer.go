@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/complaints"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/jobs/usecase"
 	"github.com/risknet/risknet/risk"
@@ -243,7 +244,7 @@ type forwardedComplaintsJSON struct {
 
 // submitRequestContents signs and submits, as the hub, the complaints and answers in an institution's request.
 func (t *forwardedComplaintsJSON) submitRequestContents(cmd *cobra.Command, signer *client.Author, text []byte) error {
-	result, err := client.HandleRequest(cmd.Context(), signer, text)
+	result, err := complaints.HandleRequest(cmd.Context(), signer, text)
 	t.Complaints = append(t.Complaints, complaintRows(result.Opened)...)
 	t.Size = max(t.Size, result.LedgerSize)
 	for _, answer := range result.Acts {

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/complaints"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/problem"
 )
@@ -49,7 +50,7 @@ command does not print one.`,
 				}
 				(*receipts)[i] = strings.TrimSpace(text)
 			}
-			notice, err := client.NoticeOf(d, c.Profile().Institution, *receipts, chinese)
+			notice, err := complaints.NoticeOf(d, c.Profile().Institution, *receipts, chinese)
 			if err == nil && *contact != "" {
 				notice.AddContact(*contact, chinese)
 			}

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/complaints"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/i18n"
@@ -114,7 +115,7 @@ func (o *complaintOpenOptions) run(cmd *cobra.Command) error {
 		}
 		shared.NoteWarnings(cmd, plan.Warnings)
 		planned := openedComplaintsJSON{Complaints: complaintRows(plan.Complaints)}
-		acceptable := client.AcceptableComplaints(plan.Complaints)
+		acceptable := complaints.AcceptableComplaints(plan.Complaints)
 		switch {
 		case len(acceptable) == 0:
 			return planned.refusalError()
@@ -163,12 +164,12 @@ func (o *complaintOpenOptions) listingIDs(cmd *cobra.Command, c *client.Client) 
 	if err != nil {
 		return nil, err
 	}
-	return client.DisclosableListings(d)
+	return complaints.DisclosableListings(d)
 }
 
 // complaintRows converts complaints to output rows. Unsent complaints have no id.
-func complaintRows(complaints []client.Objection) (out []openedComplaint) {
-	for _, complaint := range complaints {
+func complaintRows(objections []complaints.Objection) (out []openedComplaint) {
+	for _, complaint := range objections {
 		row := openedComplaint{Receipt: complaint.Receipt, Listing: complaint.Listing.String(), Refusal: complaint.Refusal}
 		if !complaint.Complaint.IsZero() {
 			row.ID = complaint.Complaint.String()
@@ -187,7 +188,7 @@ func readContent(c *client.Client, note string, files []string) (client.Complain
 		if err != nil {
 			return content, fmt.Errorf("paper: %w", err)
 		}
-		paper, err := client.NewDocumentInfo(filepath.Base(file), f, c.Profile().Institution)
+		paper, err := complaints.NewDocumentInfo(filepath.Base(file), f, c.Profile().Institution)
 		if err = errors.Join(err, f.Close()); err != nil {
 			return content, err
 		}
@@ -199,9 +200,9 @@ func readContent(c *client.Client, note string, files []string) (client.Complain
 // writeRequest saves the complaints to a file for the user to hand to the hub, as an alternative to
 // sending them through nodes.
 func (o *complaintOpenOptions) writeRequest(
-	cmd *cobra.Command, c *client.Client, signer *client.Author, complaints []client.PreparedComplaint, out openedComplaintsJSON,
+	cmd *cobra.Command, c *client.Client, signer *client.Author, prepared []complaints.PreparedComplaint, out openedComplaintsJSON,
 ) error {
-	text, err := json.MarshalIndent(client.NewComplaintRequest(signer.Network, c.Profile().Reporter, complaints), "", "  ")
+	text, err := json.MarshalIndent(complaints.NewComplaintRequest(signer.Network, c.Profile().Reporter, prepared), "", "  ")
 	if err != nil {
 		return err
 	}
@@ -253,7 +254,7 @@ func (j openedComplaintsJSON) print(w io.Writer) {
 		}
 		cli.Printf(w, "listing %s: complaint %s\n", complaint.Listing, complaint.ID)
 		if complaint.Receipt != "" {
-			cli.Printf(w, "  receipt for the subject: %s\n", client.ReceiptText(complaint.Receipt))
+			cli.Printf(w, "  receipt for the subject: %s\n", complaints.ReceiptText(complaint.Receipt))
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/complaints"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
@@ -45,7 +46,7 @@ The ledger records the complaints in the hub's name, so it does not reveal which
 
 func readComplaintRequest(path string) ([]byte, error) {
 	info, err := os.Stat(path)
-	if err == nil && info.Size() > client.MaxComplaintRequestBytes {
+	if err == nil && info.Size() > complaints.MaxComplaintRequestBytes {
 		err = problem.Errorf("the file is too large to be a complaint request")
 	}
 	var text []byte
@@ -62,7 +63,7 @@ func readComplaintRequest(path string) ([]byte, error) {
 // the hub's node.
 func submitForwardedComplaints(cmd *cobra.Command, c *client.Client, signer *client.Author) error {
 	out := &forwardedComplaintsJSON{openedComplaintsJSON: openedComplaintsJSON{Complaints: []openedComplaint{}}}
-	waitingCount, err := client.HandleForwardedRequests(cmd.Context(), c, func(request *client.ForwardedRequest) error {
+	waitingCount, err := complaints.HandleForwardedRequests(cmd.Context(), c, func(request *client.ForwardedRequest) error {
 		countBefore := len(out.Complaints)
 		if err := out.submitRequestContents(cmd, signer, request.Text); err != nil {
 			return err

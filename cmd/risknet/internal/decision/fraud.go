@@ -15,6 +15,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/frauds"
 	"github.com/risknet/risknet/client/listfile"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
@@ -147,7 +148,7 @@ func reportConfirmedFrauds(cmd *cobra.Command, o *fraudReportOptions) error {
 		if err != nil {
 			return cli.Usagef("reporter: the profile has no reporter id; add yours, as shown by risknet institution list")
 		}
-		finder := &client.FraudFinder{Client: c, Subjects: o.subjects, Reporter: reporter, Template: &template, UserFields: map[string]bool{}}
+		finder := &frauds.FraudFinder{Client: c, Subjects: o.subjects, Reporter: reporter, Template: &template, UserFields: map[string]bool{}}
 		finder.IsFileComplete = o.isComplete
 		for _, f := range shared.ReportFlags {
 			finder.UserFields[strings.ReplaceAll(f.Name, "-", "_")] = cmd.Flags().Changed(f.Name)
@@ -184,7 +185,7 @@ func reportConfirmedFrauds(cmd *cobra.Command, o *fraudReportOptions) error {
 // findFraudSubjects returns the subjects of the confirmed frauds in the file. For each subject that
 // will not be reported, the result says why.
 func findFraudSubjects(
-	cmd *cobra.Command, o *fraudReportOptions, finder *client.FraudFinder, from time.Time,
+	cmd *cobra.Command, o *fraudReportOptions, finder *frauds.FraudFinder, from time.Time,
 ) (*fraudReportJSON, error) {
 	file, size, _, err := cli.OpenInput(cmd, o.file)
 	if err != nil {
@@ -207,7 +208,7 @@ func findFraudSubjects(
 	if len(unreachableNodes) > 0 {
 		cli.Note(cmd, "%s cannot be reached; frauds recorded only on that node are missing", strings.Join(unreachableNodes, ", "))
 	}
-	err = finder.Choose(cmd.Context(), rows, func(f client.Fraud) {
+	err = finder.Choose(cmd.Context(), rows, func(f frauds.Fraud) {
 		// f.Left is the reason for leaving the subject out, or empty.
 		out.Subjects = append(out.Subjects, fraudSubjectJSON{
 			Line:            f.Line,
@@ -272,7 +273,7 @@ func abbreviateIDs(ids []string) string {
 	return cli.Tr("{transactions}%s, and %d more", strings.Join(ids[:cli.MaxShownErrors], ", "), len(ids)-cli.MaxShownErrors)
 }
 
-func sendFraudSubjects(cmd *cobra.Command, template client.Report, finder *client.FraudFinder, out *fraudReportJSON) error {
+func sendFraudSubjects(cmd *cobra.Command, template client.Report, finder *frauds.FraudFinder, out *fraudReportJSON) error {
 	started := time.Now()
 	records := finder.Rows().Bytes()
 	request := usecase.Import{Template: template, NamesOwnPayees: true, Input: usecase.Input{
@@ -357,7 +358,7 @@ func reportCleanPlaces(cmd *cobra.Command, c *client.Client, signer *client.Auth
 	if err != nil {
 		return cli.Usagef("reporter: the profile has no reporter id; add yours, as shown by risknet institution list")
 	}
-	ids, err := c.CleanPlaces(cmd.Context(), reporter, wallclock.Now())
+	ids, err := frauds.CleanPlaces(cmd.Context(), c, reporter, wallclock.Now())
 	if err != nil {
 		return err
 	}

@@ -4,6 +4,7 @@ import (
 	"io"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/frauds"
 	"github.com/risknet/risknet/client/listfile"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 )
@@ -27,7 +28,7 @@ func OpenPaymentRows(in io.Reader, options client.RowOptions) (*client.RowReader
 	return client.NewRowReader(in, options)
 }
 
-func showFraudProgress(finder *client.FraudFinder, progress *cli.ProgressMeter) {
+func showFraudProgress(finder *frauds.FraudFinder, progress *cli.ProgressMeter) {
 	finder.RowsRead = progress.Update
 	finder.PayeesCounted = func(count, total int) {
 		if count == 1 {

@@ -7,12 +7,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/frauds"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/risk"
 )
 
 // previewTestimony prints the number of payees to testify for, and returns a listing id for each.
-func previewTestimony(w io.Writer, finder *client.FraudFinder) (ids []string) {
+func previewTestimony(w io.Writer, finder *frauds.FraudFinder) (ids []string) {
 	statements, _ := finder.WitnessStatements() // testify returns the error
 	for _, statement := range statements {
 		ids = append(ids, statement.Target.String())
@@ -25,7 +26,7 @@ func previewTestimony(w io.Writer, finder *client.FraudFinder) (ids []string) {
 
 // testify sends the finder's statements. It ignores their outcomes, because a statement is refused only if its
 // listing has just ended or its payer has just become too old.
-func testify(cmd *cobra.Command, o *fraudReportOptions, finder *client.FraudFinder) error {
+func testify(cmd *cobra.Command, o *fraudReportOptions, finder *frauds.FraudFinder) error {
 	statements, err := finder.WitnessStatements()
 	if err != nil || o.dryRun || len(statements) == 0 {
 		return err

@@ -15,6 +15,7 @@ import (
 	"github.com/risknet/risknet/api/partner"
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/admin"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/i18n"
@@ -275,7 +276,7 @@ func (n *partnerNames) find(text string) (string, error) {
 	}
 	folded := foldInstitutionName(text)
 	findMatches := func(isMatch func(name string) bool) (matches []string) {
-		otherNames := client.OtherInstitutionNames(n.directory(), n.institutions)
+		otherNames := admin.OtherInstitutionNames(n.directory(), n.institutions)
 		for _, institution := range n.institutions {
 			if slices.ContainsFunc(append(otherNames[institution],
 				institution), func(name string) bool { return isMatch(foldInstitutionName(name)) }) {

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/admin"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/wallclock"
@@ -139,13 +140,13 @@ JSON: {"version","closed","institutions":[{"code","kinds","names":[{"name","reti
 
 // changeInstitutionCodes applies edit to the directory of institution codes, sends the change, and
 // prints the entries that edit returns.
-func changeInstitutionCodes(cmd *cobra.Command, edit func(*client.CodesChange) ([]institutionCodeJSON, error)) error {
+func changeInstitutionCodes(cmd *cobra.Command, edit func(*admin.CodesChange) ([]institutionCodeJSON, error)) error {
 	return cli.WithAuthor(cmd, func(c *client.Client, signer *client.Author) error {
 		directory, err := c.InstitutionCodes(cmd.Context())
 		if err != nil {
 			return err
 		}
-		change := client.NewCodesChange(directory)
+		change := admin.NewCodesChange(directory)
 		changedEntries, err := edit(change)
 		if err != nil {
 			return problem.Usage.Wrap(err)
@@ -219,7 +220,7 @@ func newCodeAddCommand() *cobra.Command {
 		if len(records) == 0 || len(records[0]) == 0 || *file != "" && (len(args) > 0 || *replaces != "") {
 			return cli.Usagef("code: missing, or combined with --file; either pass an institution's code and names as arguments, or use --file")
 		}
-		return changeInstitutionCodes(cmd, func(change *client.CodesChange) (changedEntries []institutionCodeJSON, err error) {
+		return changeInstitutionCodes(cmd, func(change *admin.CodesChange) (changedEntries []institutionCodeJSON, err error) {
 			for _, names := range records {
 				if *replaces != "" {
 					if err := change.MoveToSuccessor(*replaces, names[0]); err != nil {
@@ -290,7 +291,7 @@ are not corrected: they keep that institution's main code until their reporters 
 			}
 		}
 		now := wallclock.Now().UnixMilli()
-		return changeInstitutionCodes(cmd, func(change *client.CodesChange) (changedEntries []institutionCodeJSON, err error) {
+		return changeInstitutionCodes(cmd, func(change *admin.CodesChange) (changedEntries []institutionCodeJSON, err error) {
 			for _, name := range args {
 				institution := (*risk.InstitutionCodeEntry)(nil)
 				if *isWrong {
@@ -331,7 +332,7 @@ with unknown codes are still processed. To reopen the directory, pass --undo.`,
 				return err
 			}
 		}
-		return changeInstitutionCodes(cmd, func(change *client.CodesChange) ([]institutionCodeJSON, error) {
+		return changeInstitutionCodes(cmd, func(change *admin.CodesChange) ([]institutionCodeJSON, error) {
 			if len(change.After.List) == 0 && !*undo {
 				return nil, problem.Errorf("code: the directory is empty; add the institution codes before closing it")
 			}

@@ -14,6 +14,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/admin"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/access/keyfile"
@@ -149,7 +150,7 @@ JSON: {"name","role","reporter","salt","size"}.`,
 		if err != nil {
 			return problem.Usage.Wrap(err)
 		}
-		admission := client.Admission{Name: *name, Role: role}
+		admission := admin.Admission{Name: *name, Role: role}
 		for _, path := range *files {
 			key, err := client.PublicKeyFromPEMFile(path)
 			if err != nil {
@@ -158,7 +159,7 @@ JSON: {"name","role","reporter","salt","size"}.`,
 			admission.Keys = append(admission.Keys, key)
 		}
 		return cli.WithAuthor(cmd, func(_ *client.Client, signer *client.Author) error {
-			reporterAndSalt, receipt, err := client.Admit(cmd.Context(), signer, admission)
+			reporterAndSalt, receipt, err := admin.Admit(cmd.Context(), signer, admission)
 			if _, isDraft := errors.AsType[*client.AddedToDraftError](err); err == nil || isDraft {
 				cli.SaveOpening(cmd, client.NamedCommitmentOpening{CommitmentOpening: reporterAndSalt, Name: *name})
 				cli.Note(cmd, "next: to read complaints and monthly figures, the institution creates a sealing key in its profile's directory: risknet key seal --out %s",
@@ -210,7 +211,7 @@ JSON: [{"reporter","name","role","stage"}]. "name" is empty if the name is not k
 		if _, err := os.Stat(file); err != nil {
 			return problem.Errorf("openings: %w; the hub maintains this file and shares it with the auditor", err)
 		}
-		institutionNames, err := client.LoadOpenings(file)
+		institutionNames, err := admin.LoadOpenings(file)
 		if err != nil {
 			return err
 		}
@@ -224,7 +225,7 @@ JSON: [{"reporter","name","role","stage"}]. "name" is empty if the name is not k
 			for _, institution := range institutions {
 				row := nameJSON{
 					institution.Reporter,
-					client.InstitutionName(institutionNames, institution),
+					admin.InstitutionName(institutionNames, institution),
 					institution.Role,
 					institution.Stage,
 				}

@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/admin"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/jobs/usecase"
@@ -67,10 +68,10 @@ change.`,
 }
 
 func (o *purposesOptions) parsePurposes() (added, removed risk.Purpose, err error) {
-	if added, err = client.ParsePurposes(o.add); err != nil {
+	if added, err = admin.ParsePurposes(o.add); err != nil {
 		return 0, 0, cli.Usagef("add: %v", err)
 	}
-	if removed, err = client.ParsePurposes(o.remove); err != nil {
+	if removed, err = admin.ParsePurposes(o.remove); err != nil {
 		return 0, 0, cli.Usagef("remove: %v", err)
 	}
 	switch {

@@ -10,6 +10,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/admin"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/problem"
@@ -182,7 +183,7 @@ func (o *applyOptions) draftApplication(cmd *cobra.Command) error {
 	if o.draft == "" && o.signingKey == "" {
 		return cli.Usagef("draft: required; use --draft to write a file for the applicant to sign, or pass the applicant's key with --signing-key")
 	}
-	admission := client.Admission{Name: o.name, Role: role}
+	admission := admin.Admission{Name: o.name, Role: role}
 	if len(o.keys) == 0 && o.signingKey != "" {
 		o.keys = []string{o.signingKey}
 	}
@@ -193,7 +194,7 @@ func (o *applyOptions) draftApplication(cmd *cobra.Command) error {
 		return cli.Usagef("reporter-key: required; specify the public key that will sign the institution's reports")
 	}
 	return cli.WithAuthor(cmd, func(_ *client.Client, signer *client.Author) error {
-		app, err := client.Draft(signer, admission)
+		app, err := admin.Draft(signer, admission)
 		if err != nil {
 			return err
 		}
@@ -212,7 +213,7 @@ func (o *applyOptions) draftApplication(cmd *cobra.Command) error {
 	})
 }
 
-func (o *applyOptions) writeDraft(cmd *cobra.Command, file string, app *client.Application, verb string) error {
+func (o *applyOptions) writeDraft(cmd *cobra.Command, file string, app *admin.Application, verb string) error {
 	text, err := app.Text()
 	if err != nil {
 		return err
@@ -251,7 +252,7 @@ func (o *applyOptions) cosignApplication(cmd *cobra.Command) error {
 	if err != nil {
 		return err
 	}
-	if err := app.Cosign(key, client.Admission{Name: o.name, Role: role, Keys: keys}); err != nil {
+	if err := app.Cosign(key, admin.Admission{Name: o.name, Role: role, Keys: keys}); err != nil {
 		return err
 	}
 	network, err := app.Network()
@@ -289,16 +290,16 @@ func (o *applyOptions) sendApplication(cmd *cobra.Command) error {
 	})
 }
 
-func readApplication(file string) (*client.Application, *risk.RecordApplication, error) {
+func readApplication(file string) (*admin.Application, *risk.RecordApplication, error) {
 	text, err := os.ReadFile(file)
 	if err != nil {
 		return nil, nil, problem.Errorf("application: %w; specify the file written by `institution apply --draft`", err)
 	}
-	return client.ParseApplication(text)
+	return admin.ParseApplication(text)
 }
 
 func (o *applyOptions) printApplicationResult(
-	cmd *cobra.Command, app *client.Application, receipt *apiv1.Receipt, err error,
+	cmd *cobra.Command, app *admin.Application, receipt *apiv1.Receipt, err error,
 ) error {
 	if err != nil {
 		return err
@@ -361,7 +362,7 @@ func publishConformance(cmd *cobra.Command) error {
 		if err != nil {
 			return err
 		}
-		count, err := client.PublishConformance(cmd.Context(), signer, keys)
+		count, err := admin.PublishConformance(cmd.Context(), signer, keys)
 		if err != nil {
 			return err
 		}
@@ -377,7 +378,7 @@ func runConformance(cmd *cobra.Command, file string) error {
 		if err != nil {
 			return err
 		}
-		report, err := client.RunConformanceOf(cmd.Context(), c, reporter)
+		report, err := admin.RunConformanceOf(cmd.Context(), c, reporter)
 		if err != nil {
 			return err
 		}

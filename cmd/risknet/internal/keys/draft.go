@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/admin"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
@@ -156,7 +157,7 @@ func newNodeDraftJSON(stored client.StoredDraft) nodeDraftJSON {
 	signed, missing := stored.Draft.Signers()
 	row.SignedBy = cli.IDTexts(signed)
 	row.MissingSigners = cli.IDTexts(missing)
-	_, row.Comment = client.ParseCommitmentOpenings(stored.Draft.Comment) // strips institution names from the comment
+	_, row.Comment = admin.ParseCommitmentOpenings(stored.Draft.Comment) // strips institution names from the comment
 	row.EndsAt = cli.TimeText(stored.Draft.EndsAt().UnixMilli())
 	commands, _ := stored.Draft.Commands()
 	var kinds []risk.CommandKind

@@ -13,6 +13,7 @@ import (
 
 	"github.com/risknet/risknet/api/listing"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/admin"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/durable"
@@ -379,7 +380,7 @@ func warnOfClearings(cmd *cobra.Command, c *client.Client, epoch uint32) error {
 // Checks would no longer find them once the epoch is closed.
 func verifyNoListingIsLost(cmd *cobra.Command, c *client.Client, epoch uint32) error {
 	// LoadOpenings reads the hub's file of institution names.
-	institutionNames, err := client.LoadOpenings(cli.InstitutionNamesFile(cmd))
+	institutionNames, err := admin.LoadOpenings(cli.InstitutionNamesFile(cmd))
 	if err != nil {
 		return err
 	}

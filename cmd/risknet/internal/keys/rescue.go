@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/admin"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/i18n"
@@ -95,7 +96,7 @@ func (o *rescueOptions) writeRequest(cmd *cobra.Command) error {
 		keys = append(keys, key)
 	}
 	return cli.WithNode(cmd, func(c *client.Client) error {
-		rescue, err := client.NewRescue(cmd.Context(), c, keys)
+		rescue, err := admin.NewRescue(cmd.Context(), c, keys)
 		if err != nil {
 			return err
 		}
@@ -107,7 +108,7 @@ func (o *rescueOptions) writeRequest(cmd *cobra.Command) error {
 	})
 }
 
-func writeRescue(file string, rescue *client.Rescue, extraFlags int) error {
+func writeRescue(file string, rescue *admin.Rescue, extraFlags int) error {
 	text, err := json.MarshalIndent(rescue, "", "  ")
 	if err != nil {
 		return err
@@ -120,19 +121,19 @@ func writeRescue(file string, rescue *client.Rescue, extraFlags int) error {
 	return errors.Join(err, f.Close())
 }
 
-func readRescue(file string) (*client.Rescue, error) {
+func readRescue(file string) (*admin.Rescue, error) {
 	text, err := os.ReadFile(file)
 	if err != nil {
 		return nil, err
 	}
-	rescue, err := client.ParseRescue(text)
+	rescue, err := admin.ParseRescue(text)
 	if err != nil {
 		return nil, fmt.Errorf("%s %w", file, err)
 	}
 	return rescue, nil
 }
 
-func showRescue(cmd *cobra.Command, file string, rescue *client.Rescue, instruction i18n.Text) error {
+func showRescue(cmd *cobra.Command, file string, rescue *admin.Rescue, instruction i18n.Text) error {
 	code, err := rescue.Code()
 	if err != nil {
 		return err
@@ -234,7 +235,7 @@ func (o *rescueOptions) sendRequest(cmd *cobra.Command) error {
 
 // writeDraft saves the rescue command as a draft, so that the holders of the remaining new keys can
 // add their signatures.
-func (o *rescueOptions) writeDraft(cmd *cobra.Command, c *client.Client, rescue *client.Rescue, keys []ed25519.PrivateKey) error {
+func (o *rescueOptions) writeDraft(cmd *cobra.Command, c *client.Client, rescue *admin.Rescue, keys []ed25519.PrivateKey) error {
 	network, err := c.Network(cmd.Context())
 	if err != nil {
 		return err

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/admin"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
@@ -197,7 +198,7 @@ func (d *openedDraft) describe(cmd *cobra.Command, subjects []string) error {
 		return fmt.Errorf("draft: %s %w", d.file, err)
 	}
 	signed, missing := d.draft.Signers()
-	_, comment := client.ParseCommitmentOpenings(d.draft.Comment) // removes the institution names appended to the comment
+	_, comment := admin.ParseCommitmentOpenings(d.draft.Comment) // removes the institution names appended to the comment
 	author := explainer.NameInstitution(d.draft.Author())
 	d.out = draftJSON{
 		File:     d.file,

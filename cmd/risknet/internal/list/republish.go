@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/admin"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 )
@@ -40,7 +41,7 @@ It skips reports that you lifted afterward. Sending a file twice changes nothing
 	}
 }
 
-func republish(ctx context.Context, author *client.Author, lostCommands []client.LostCommand) (*client.RepublishResult, error) {
-	result, err := client.Republish(ctx, author, lostCommands)
+func republish(ctx context.Context, author *client.Author, lostCommands []admin.LostCommand) (*admin.RepublishResult, error) {
+	result, err := admin.Republish(ctx, author, lostCommands)
 	return &result, err
 }

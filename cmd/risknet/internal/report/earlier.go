@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/days"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
@@ -70,7 +71,7 @@ wallet_name and currency. They have the same meaning as in "risknet report close
 }
 
 func NewEarlierTotalsReader(in io.Reader, options client.RowOptions) (*client.RowReader, error) {
-	return client.NewRowReader(in, client.EarlierTotalsRowOptions(options))
+	return client.NewRowReader(in, days.EarlierTotalsRowOptions(options))
 }
 
 // readTotals reads the file into o.totals, and returns the rows that cannot be read.
@@ -116,12 +117,12 @@ func (o *reportEarlierOptions) enter(cmd *cobra.Command) error {
 			i18n.Count(len(rowErrs), "row"))
 	}
 	return cli.WithAuthor(cmd, func(c *client.Client, author *client.Author) error {
-		namer, err := client.NewWalletNamer(cmd.Context(), c)
+		namer, err := days.NewWalletNamer(cmd.Context(), c)
 		if err != nil {
 			return err
 		}
 		o.totals.Figures = namer.Rename(o.totals.Figures)
-		change, err := client.PlanEarlierTotals(cmd.Context(), c, o.totals, o.correct, wallclock.Now())
+		change, err := days.PlanEarlierTotals(cmd.Context(), c, o.totals, o.correct, wallclock.Now())
 		if err != nil {
 			return err
 		}

@@ -16,6 +16,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/admin"
+	"github.com/risknet/risknet/client/days"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/i18n"
@@ -48,12 +50,12 @@ type reportCloseOptions struct {
 }
 
 type closedDaysJSON struct {
-	Read       int                     `json:"read"`
-	Duplicates int                     `json:"twice"`
-	Declined   int                     `json:"declined"`
-	Refunds    int                     `json:"refunds"`
-	Days       []client.CloseDayResult `json:"days"`
-	Faults     []rowFaultJSON          `json:"faults"`
+	Read       int                   `json:"read"`
+	Duplicates int                   `json:"twice"`
+	Declined   int                   `json:"declined"`
+	Refunds    int                   `json:"refunds"`
+	Days       []days.CloseDayResult `json:"days"`
+	Faults     []rowFaultJSON        `json:"faults"`
 }
 
 type rowFaultJSON struct {
@@ -125,7 +127,7 @@ func (o *reportCloseOptions) run(cmd *cobra.Command) error {
 		Duplicates: totals.Book.Twice,
 		Declined:   totals.Declined,
 		Refunds:    totals.Refunds,
-		Days:       []client.CloseDayResult{},
+		Days:       []days.CloseDayResult{},
 		Faults:     newRowFaults(totals.Faults),
 	}
 	request := usecase.CloseDays{Totals: totals, EmptyDays: o.emptyDays, Correct: o.correct, Now: wallclock.Now()}
@@ -186,7 +188,7 @@ func (o *reportCloseOptions) addFile(cmd *cobra.Command, totals *usecase.DayTota
 	}
 	defer file.Close()
 	rows, err := o.table.Open(cmd, file, func(in io.Reader, options client.RowOptions) (*client.RowReader, error) {
-		return client.NewRowReader(in, client.SettlementRowOptions(options))
+		return client.NewRowReader(in, days.SettlementRowOptions(options))
 	})
 	if err != nil {
 		return err
@@ -229,7 +231,7 @@ func (j *closedDaysJSON) print(w io.Writer) {
 	fmt.Fprintln(w, cli.Tr("%s", counts))
 }
 
-func dayStateText(day client.CloseDayResult) string {
+func dayStateText(day days.CloseDayResult) string {
 	state := versionedState(day.State, day.Version)
 	switch {
 	case slices.Contains([]string{"differs", "corrected", "would be corrected"}, day.State):
@@ -289,22 +291,22 @@ variable LANG. If neither selects a language, the default is Chinese.`,
 			return cli.Usagef("out: %s must end with .html, .xlsx or .csv", *file)
 		}
 		return cli.WithNode(cmd, func(c *client.Client) error {
-			month, err := client.BuildMonthReport(cmd.Context(), c, args[0], wallclock.Now())
+			month, err := days.BuildMonthReport(cmd.Context(), c, args[0], wallclock.Now())
 			if err != nil {
 				return err
 			}
-			institutionNames, err := client.LoadOpenings(cli.InstitutionNamesFile(cmd))
+			institutionNames, err := admin.LoadOpenings(cli.InstitutionNamesFile(cmd))
 			if err == nil {
-				err = client.AddMembersWithoutFigures(cmd.Context(), c, month, institutionNames, wallclock.Now())
+				err = days.AddMembersWithoutFigures(cmd.Context(), c, month, institutionNames, wallclock.Now())
 			}
 			if err != nil {
 				return err
 			}
-			if err := client.ExplainEmptyMonth(month); err != nil {
+			if err := days.ExplainEmptyMonth(month); err != nil {
 				return err
 			}
 			// month.Known holds the risk statistics.
-			if month.Known, err = client.RiskStatistics(cmd.Context(), c, args[0]); err != nil {
+			if month.Known, err = days.RiskStatistics(cmd.Context(), c, args[0]); err != nil {
 				cli.Note(cmd, "failed to load the month's statistics on checks, listings and complaints: %v", err)
 				month.Known = []figures.RiskStatistic{}
 			}

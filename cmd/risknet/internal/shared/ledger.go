@@ -5,7 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/admin"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/jobs/audit"
 	"github.com/risknet/risknet/node"
@@ -25,18 +25,18 @@ func OpenAuditSession(cmd *cobra.Command) (*audit.Session, error) {
 	return session, err
 }
 
-func ReadMissingCommands(path string) ([]client.LostCommand, error) {
+func ReadMissingCommands(path string) ([]admin.LostCommand, error) {
 	commands, err := node.ReadMissingCommands(path)
 	if err != nil {
 		return nil, err
 	}
-	lostCommands := make([]client.LostCommand, len(commands))
+	lostCommands := make([]admin.LostCommand, len(commands))
 	for i, c := range commands {
 		signed, err := risk.DecodeSigned(c.Signed)
 		if err != nil {
 			return nil, fmt.Errorf("%s: command %d: %w", path, i+1, err)
 		}
-		lostCommands[i] = client.LostCommand{Leaf: c.Leaf, Signed: signed}
+		lostCommands[i] = admin.LostCommand{Leaf: c.Leaf, Signed: signed}
 	}
 	return lostCommands, nil
 }

@@ -9,6 +9,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/admin"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/jobs/explain"
 	"github.com/risknet/risknet/jobs/usecase"
@@ -39,14 +40,14 @@ func LoadMembers(cmd *cobra.Command, c *client.Client) ([]Member, error) {
 	if err != nil {
 		return nil, err
 	}
-	institutionNames, err := client.LoadOpenings(cli.InstitutionNamesFile(cmd))
+	institutionNames, err := admin.LoadOpenings(cli.InstitutionNamesFile(cmd))
 	if err != nil {
 		return nil, err
 	}
 	members := make([]Member, len(institutions))
 	for i, entry := range institutions {
 		members[i].Institution = entry
-		members[i].Name = client.InstitutionName(institutionNames, entry)
+		members[i].Name = admin.InstitutionName(institutionNames, entry)
 		for _, n := range network.Nodes {
 			if members[i].Name != "" && n.Institution == members[i].Name {
 				members[i].Nodes = append(members[i].Nodes, n.Name)

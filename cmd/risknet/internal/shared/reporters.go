@@ -10,6 +10,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/admin"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/i18n"
@@ -22,7 +23,7 @@ import (
 // file openings.txt next to the profile. isKnown reports whether that file contains the name.
 func findReporterIDs(cmd *cobra.Command, c *client.Client, name string) (ids []string, isKnown bool, err error) {
 	profile, _ := cmd.Flags().GetString("profile")
-	institutionNames, err := client.LoadOpenings(filepath.Join(filepath.Dir(profile), "openings.txt"))
+	institutionNames, err := admin.LoadOpenings(filepath.Join(filepath.Dir(profile), "openings.txt"))
 	if err != nil {
 		return nil, false, err
 	}
@@ -98,7 +99,7 @@ type NamesByReporterID map[string]string
 // if known, and otherwise a placeholder such as "institution C".
 func (n NamesByReporterID) Labels(institutions []*apiv1.Institution, profile *client.Profile) map[string]string {
 	labels := map[string]string{}
-	for reporter, letters := range client.InstitutionLetters(institutions) {
+	for reporter, letters := range admin.InstitutionLetters(institutions) {
 		labels[reporter] = cmp.Or(n[reporter], cli.Tr("{label}institution %s", letters))
 	}
 	labels[profile.Reporter] = cmp.Or(profile.Institution, labels[profile.Reporter])
@@ -133,14 +134,14 @@ func ReporterNames(cmd *cobra.Command, c *client.Client) (NamesByReporterID, err
 	if role := c.Profile().Role(); role != identity.RoleHub && role != identity.RoleAuditor {
 		return nil, nil
 	}
-	institutionNames, err := client.LoadOpenings(cli.InstitutionNamesFile(cmd)) // real names and their salts
+	institutionNames, err := admin.LoadOpenings(cli.InstitutionNamesFile(cmd)) // real names and their salts
 	if err != nil || len(institutionNames) == 0 {
 		return nil, err
 	}
 	institutions, err := c.Institutions(cmd.Context())
 	names := NamesByReporterID{}
 	for _, institution := range institutions {
-		if name := client.InstitutionName(institutionNames, institution); name != "" {
+		if name := admin.InstitutionName(institutionNames, institution); name != "" {
 			names[institution.Reporter] = name
 		}
 	}
@@ -156,7 +157,7 @@ func findReporterByLetters(cmd *cobra.Command, c *client.Client, wantLetters str
 	if err != nil {
 		return "", err
 	}
-	for reporter, letters := range client.InstitutionLetters(institutions) {
+	for reporter, letters := range admin.InstitutionLetters(institutions) {
 		if letters == wantLetters {
 			return reporter, nil
 		}

@@ -9,6 +9,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/admin"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/access/identity"
@@ -47,7 +48,7 @@ func (s *statusJSON) readAdmissions(cmd *cobra.Command, c *client.Client, nodes 
 			s.addAdmission(admissionJSON{Institution: name, Stage: m.Stage, Command: command, missing: missing}, nodes)
 		}
 	}
-	openings, err := client.LoadOpenings(cli.InstitutionNamesFile(cmd))
+	openings, err := admin.LoadOpenings(cli.InstitutionNamesFile(cmd))
 	for _, o := range openings {
 		if !isSeen[o.Name] && slices.ContainsFunc(nodes, func(n *apiv1.StatusRow) bool { return n.Institution == o.Name }) {
 			isSeen[o.Name] = true

@@ -14,6 +14,7 @@ import (
 	"gonum.org/v1/plot/vg"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/load"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/risk"
@@ -81,7 +82,7 @@ is not included.`,
 		if *count < 1 {
 			return cli.Usagef("count: must be at least 1")
 		}
-		pace := client.Pace{Count: *count, Every: time.Duration(*interval)}
+		pace := load.Pace{Count: *count, Every: time.Duration(*interval)}
 		if pace.Every < 0 {
 			return cli.Usagef("every: must not be negative")
 		}
@@ -89,7 +90,7 @@ is not included.`,
 			m := cli.NewMeter(cmd, "publish", int64(*count))
 			defer m.Finish()
 			pace.Done = m.Update
-			latencies, err := c.MeasurePublish(cmd.Context(), signer, pace)
+			latencies, err := load.MeasurePublish(cmd.Context(), c, signer, pace)
 			m.Finish()
 			if err != nil {
 				return err
@@ -145,7 +146,7 @@ func newBenchImportCommand() *cobra.Command {
 			m := cli.NewMeter(cmd, "import", int64(*count))
 			defer m.Finish()
 			start := time.Now()
-			result, err := reportDevices(cmd, c, signer, client.BenchValues(*count, start), m.Update)
+			result, err := reportDevices(cmd, c, signer, load.BenchValues(*count, start), m.Update)
 			m.Finish()
 			if err != nil {
 				return err

@@ -14,6 +14,7 @@ import (
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/client/benchload"
+	"github.com/risknet/risknet/client/load"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules/industry"
@@ -35,7 +36,7 @@ type benchCheckJSON struct {
 	ServerCPU float64 `json:"server_cpu_us"`
 	// NotStored is the number of "allow" answers that the node did not store as decisions.
 	NotStored int64 `json:"not_stored"`
-	// NotInJournal and Uncounted are as in client.ServerUse.
+	// NotInJournal and Uncounted are as in load.ServerUse.
 	NotInJournal int64 `json:"not_in_journal"`
 	Uncounted    int64 `json:"uncounted"`
 	// With --rate, Rate and Unsent are set. Otherwise Uncorrected is set.
@@ -51,10 +52,10 @@ type uncorrectedJSON struct {
 	P999 int64 `json:"p999_us"`
 }
 
-var checkModes = append(slices.Clone(client.LoadModes), "json")
+var checkModes = append(slices.Clone(load.Modes), "json")
 
 type benchCheckOptions struct {
-	client.Load
+	load.Config
 	rules int
 	plot  string
 }
@@ -160,15 +161,15 @@ func (o *benchCheckOptions) run(cmd *cobra.Command) error {
 			return err
 		}
 		defer undo()
-		before, err := c.ServerUse(cmd.Context()) // the node's CPU time and number of checks so far
+		before, err := load.ReadServerUse(cmd.Context(), c) // the node's CPU time and number of checks so far
 		if err != nil {
 			return err
 		}
-		result, err := c.Load(cmd.Context(), o.Load)
+		result, err := load.Run(cmd.Context(), c, o.Config)
 		if err != nil {
 			return err
 		}
-		after, err := c.ServerUse(cmd.Context())
+		after, err := load.ReadServerUse(cmd.Context(), c)
 		if err != nil {
 			return err
 		}
@@ -193,14 +194,14 @@ func (o *benchCheckOptions) run(cmd *cobra.Command) error {
 
 // latencies returns the latencies to show. Without --rate, it returns the corrected latencies followed
 // by the raw ones.
-func (o *benchCheckOptions) latencies(r *client.LoadResult) []namedLatency {
+func (o *benchCheckOptions) latencies(r *load.Result) []namedLatency {
 	if o.Rate > 0 {
 		return []namedLatency{{"from the scheduled send time", r.Latency}}
 	}
 	return []namedLatency{{"corrected", r.Corrected()}, {"as measured", r.Latency}}
 }
 
-func (o *benchCheckOptions) title(r *client.LoadResult) string {
+func (o *benchCheckOptions) title(r *load.Result) string {
 	title := fmt.Sprintf("%s: %s checks per second", o.Mode, cli.FormatCount(int64(float64(r.Checks)/r.Seconds)))
 	if o.Rate > 0 {
 		title += fmt.Sprintf(" (target %s)", cli.FormatCount(int64(o.Rate)))
@@ -208,7 +209,7 @@ func (o *benchCheckOptions) title(r *client.LoadResult) string {
 	return title
 }
 
-func (o *benchCheckOptions) summarizeResult(r *client.LoadResult, latency *hdrhistogram.Histogram) benchCheckJSON {
+func (o *benchCheckOptions) summarizeResult(r *load.Result, latency *hdrhistogram.Histogram) benchCheckJSON {
 	out := benchCheckJSON{ChecksPerSecond: float64(r.Checks) / r.Seconds, Goodput: float64(r.Checks-min(r.Errors, r.Checks)) / r.Seconds,
 		P50: latency.ValueAtPercentile(50), P99: latency.ValueAtPercentile(99), P999: latency.ValueAtPercentile(99.9),
 		Errors: r.Errors, Refused: r.Refused, Checks: r.Checks, Seconds: r.Seconds, Rate: o.Rate, Unsent: r.Unsent}
@@ -279,14 +280,14 @@ func (o *benchCheckOptions) listedDevices() []byte {
 	case o.Customers > 0:
 		return benchload.ListedDevices(o.Customers)
 	}
-	return []byte(client.BenchListed())
+	return []byte(load.BenchListed())
 }
 
 // ruleSource returns the benchmark's rule set, or nil if the active one stays.
 func (o *benchCheckOptions) ruleSource() []byte {
 	switch {
 	case o.rules > 0:
-		return client.BenchRules(o.rules)
+		return load.BenchRules(o.rules)
 	case o.Customers > 0:
 		return benchload.Rules(industry.Source)
 	}

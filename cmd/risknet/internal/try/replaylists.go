@@ -38,7 +38,7 @@ func readListFiles(cmd *cobra.Command, flags []string, ownRules []byte) (files l
 			return nil, err
 		}
 		if !slices.Contains(needed, file.name) {
-			return nil, cli.Usagef("list: no rule in --own-rules reads the list %.40q%s", file.name, rules.SuggestText(file.name, needed))
+			return nil, cli.Usagef("list: no rule in --own-rules reads the list %.40q%s", file.name, problem.SuggestText(file.name, needed))
 		}
 		if file.values, err = readListValues(cmd, file.path); err != nil {
 			return nil, err
