@@ -657,7 +657,7 @@ func (l *lane) callAlone(check attempt) {
 	// The request is a copy, because gRPC may use it after this call has ended.
 	request := func(isOwnNode bool) any { return &rawBatch{singleCheck(check.appendTo(nil, isOwnNode))} }
 	o := outcome{lane: l}
-	o.isOwnNode, o.err = l.asker.client.invokeCheck(ctx, l.conn, request, answer, batchOption)
+	o.isOwnNode, o.err = l.asker.client.invokeCheck(ctx, l.conn, request, answer)
 	switch {
 	case o.err == nil:
 		o.answer = answer.checks[0]

@@ -15,10 +15,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/connectivity"
 	"google.golang.org/grpc/credentials"
-	"google.golang.org/grpc/encoding"
-	"google.golang.org/grpc/encoding/proto"
 	"google.golang.org/grpc/keepalive"
-	"google.golang.org/grpc/mem"
 	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
@@ -119,7 +116,7 @@ func (c *Client) DialNode(address string, config *tls.Config) (*grpc.ClientConn,
 func dialNode(address string, config *tls.Config, files *identity.ClientTLSFiles, reach Reach) (*grpc.ClientConn, error) {
 	options := []grpc.DialOption{
 		grpc.WithTransportCredentials(&nodeCredentials{credentials.NewTLS(config), config, files}),
-		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(maxReceiveBytes), grpc.ForceCodecV2(newCodec())),
+		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(maxReceiveBytes), grpc.ForceCodecV2(apiv1.Codec{})),
 		grpc.WithStaticStreamWindowSize(apiv1.AnswerWindow), grpc.WithStaticConnWindowSize(apiv1.ConnWindow),
 		grpc.WithConnectParams(grpc.ConnectParams{MinConnectTimeout: timelimit.Of(3 * time.Second),
 			Backoff: backoff.Config{BaseDelay: 50 * time.Millisecond, Multiplier: 1.6, Jitter: 0.2, MaxDelay: time.Second}}),
@@ -135,38 +132,6 @@ func dialNode(address string, config *tls.Config, files *identity.ClientTLSFiles
 		return nil, problem.Errorf("endpoint: %q: %w; use the form host:port", address, err)
 	}
 	return conn, nil
-}
-
-// codec encodes api/v1 messages with generated code, which produces the same bytes as reflection in about a third of
-// the time.
-type codec struct{ fallback encoding.CodecV2 }
-
-type fastMessage interface {
-	MarshalVT() ([]byte, error)
-	UnmarshalVT([]byte) error
-}
-
-func newCodec() encoding.CodecV2 { return codec{encoding.GetCodecV2(proto.Name)} }
-
-func (c codec) Name() string { return proto.Name }
-
-func (c codec) Marshal(v any) (mem.BufferSlice, error) {
-	m, ok := v.(fastMessage)
-	if !ok {
-		return c.fallback.Marshal(v)
-	}
-	data, err := m.MarshalVT()
-	return mem.BufferSlice{mem.SliceBuffer(data)}, err
-}
-
-func (c codec) Unmarshal(data mem.BufferSlice, v any) error {
-	m, ok := v.(fastMessage)
-	if !ok {
-		return c.fallback.Unmarshal(data, v)
-	}
-	buf := data.MaterializeToBuffer(mem.DefaultBufferPool())
-	defer buf.Free()
-	return m.UnmarshalVT(buf.ReadOnlyData())
 }
 
 // nodeCredentials reloads the profile's TLS files for each connection, and turns certificate

@@ -10,8 +10,6 @@ import (
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/encoding"
-	"google.golang.org/grpc/encoding/proto"
 	"google.golang.org/grpc/mem"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/encoding/protowire"
@@ -84,7 +82,7 @@ func streamError(ctx context.Context, err error) error {
 // connections, but does not answer.
 func (s *session) open(ctx context.Context) error {
 	s.lane.conn.ResetConnectBackoff()
-	stream, err := s.lane.conn.NewStream(ctx, &apiv1.Checks_ServiceDesc.Streams[0], apiv1.Checks_CheckStream_FullMethodName, batchOption)
+	stream, err := s.lane.conn.NewStream(ctx, &apiv1.Checks_ServiceDesc.Streams[0], apiv1.Checks_CheckStream_FullMethodName)
 	if err != nil {
 		return err
 	}
@@ -372,28 +370,9 @@ func (a *rawAnswers) read(data []byte) error {
 	return nil
 }
 
-// batchCodec encodes rawBatch and decodes rawAnswers.
-type batchCodec struct{}
-
-var batchOption = grpc.ForceCodecV2(encoding.CodecV2(batchCodec{}))
-
-func (batchCodec) Name() string { return proto.Name }
-
-// Marshal returns the bytes without copying them. This is safe, because they do not change until
+// EncodeRaw returns the bytes without copying them. This is safe, because they do not change until
 // the answer has arrived, and by then gRPC no longer uses them.
-func (batchCodec) Marshal(v any) (mem.BufferSlice, error) {
-	batch, ok := v.(*rawBatch)
-	if !ok {
-		return nil, fmt.Errorf("asker: type %T is not a batch", v)
-	}
-	return mem.BufferSlice{mem.SliceBuffer(batch.data)}, nil
-}
+func (b *rawBatch) EncodeRaw() mem.BufferSlice { return mem.BufferSlice{mem.SliceBuffer(b.data)} }
 
-// Unmarshal copies the data once, because the answers outlive the transport's buffers.
-func (batchCodec) Unmarshal(data mem.BufferSlice, v any) error {
-	answers, ok := v.(*rawAnswers)
-	if !ok {
-		return fmt.Errorf("asker: type %T is not an answer", v)
-	}
-	return answers.read(data.Materialize())
-}
+// DecodeRaw copies the data once, because the answers outlive the transport's buffers.
+func (a *rawAnswers) DecodeRaw(data mem.BufferSlice) error { return a.read(data.Materialize()) }

@@ -22,7 +22,6 @@ import (
 	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/testkit/await"
 	"github.com/risknet/risknet/node/base/shared"
-	"github.com/risknet/risknet/node/base/wire"
 	"github.com/risknet/risknet/node/controls/brake"
 	"github.com/risknet/risknet/node/controls/exceptions"
 	"github.com/risknet/risknet/node/controls/losses"
@@ -167,7 +166,7 @@ func (n *stoppedNode) addPeer(name string, voter bool, resp *apiv1.WitnessRespon
 	if err != nil {
 		n.t.Fatal(err)
 	}
-	server := grpc.NewServer(grpc.Creds(credentials.NewTLS(n.credentials(name).ServerTLS(apiListener))), grpc.ForceServerCodecV2(wire.NewCodec()))
+	server := grpc.NewServer(grpc.Creds(credentials.NewTLS(n.credentials(name).ServerTLS(apiListener))), grpc.ForceServerCodecV2(apiv1.Codec{}))
 	if resp != nil {
 		apiv1.RegisterPeersServer(server, fakePeer{resp: resp})
 	}

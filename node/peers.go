@@ -69,7 +69,7 @@ func (p *peers) dial(address nodeAddress) (*grpc.ClientConn, error) {
 	conn, err := grpc.NewClient("passthrough:///"+address.api,
 		grpc.WithContextDialer(p.netDialer),
 		grpc.WithTransportCredentials(&nodeCredentials{TransportCredentials: credentials.NewTLS(&tls.Config{}), own: p.creds, expected: expected}),
-		grpc.WithDefaultCallOptions(grpc.ForceCodecV2(wire.NewCodec()), grpc.MaxCallRecvMsgSize(16<<20)),
+		grpc.WithDefaultCallOptions(grpc.ForceCodecV2(apiv1.Codec{}), grpc.MaxCallRecvMsgSize(16<<20)),
 		grpc.WithStaticStreamWindowSize(apiv1.AnswerWindow), grpc.WithStaticConnWindowSize(apiv1.ConnWindow),
 		grpc.WithConnectParams(grpc.ConnectParams{MinConnectTimeout: timelimit.Of(2 * time.Second),
 			Backoff: backoff.Config{BaseDelay: 50 * time.Millisecond, Multiplier: 1.6, Jitter: 0.2, MaxDelay: time.Second}}),

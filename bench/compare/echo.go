@@ -17,9 +17,6 @@ import (
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials"
-	"google.golang.org/grpc/encoding"
-	"google.golang.org/grpc/encoding/proto"
-	"google.golang.org/grpc/mem"
 	"google.golang.org/protobuf/encoding/protojson"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
@@ -75,7 +72,7 @@ func (e *echoServer) serve(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	server := grpc.NewServer(grpc.ForceServerCodecV2(codec{encoding.GetCodecV2(proto.Name)}), grpc.Creds(credentials.NewTLS(config)))
+	server := grpc.NewServer(grpc.ForceServerCodecV2(apiv1.Codec{}), grpc.Creds(credentials.NewTLS(config)))
 	apiv1.RegisterChecksServer(server, service)
 	defer context.AfterFunc(ctx, server.Stop)()
 	return server.Serve(listener)
@@ -123,27 +120,6 @@ func (s *echoService) CheckStream(stream grpc.BidiStreamingServer[apiv1.CheckBat
 			return err
 		}
 	}
-}
-
-// codec is a gRPC codec that only calls the generated MarshalVT and UnmarshalVT methods.
-type codec struct{ defaultCodec encoding.CodecV2 }
-
-type vtMessage interface {
-	MarshalVT() ([]byte, error)
-	UnmarshalVT([]byte) error
-}
-
-func (c codec) Name() string { return proto.Name }
-
-func (c codec) Marshal(v any) (mem.BufferSlice, error) {
-	data, err := v.(vtMessage).MarshalVT()
-	return mem.BufferSlice{mem.SliceBuffer(data)}, err
-}
-
-func (c codec) Unmarshal(data mem.BufferSlice, v any) error {
-	buffer := data.MaterializeToBuffer(mem.DefaultBufferPool())
-	defer buffer.Free()
-	return v.(vtMessage).UnmarshalVT(buffer.ReadOnlyData())
 }
 
 // startEcho starts a copy of this program as an echo server, and waits up to five seconds for it to

@@ -16,7 +16,6 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/consensus"
 	"github.com/risknet/risknet/node/base/config"
-	"github.com/risknet/risknet/node/base/wire"
 )
 
 // These times are those of a node.
@@ -60,7 +59,7 @@ func serveQuestions(replica *consensus.Replica, config *tls.Config, leaderAPI st
 	}
 	q.address = listener.Addr().String()
 	q.running, q.cancel = context.WithCancel(context.Background())
-	q.server = grpc.NewServer(grpc.Creds(q.creds), grpc.ForceServerCodecV2(wire.NewCodec()),
+	q.server = grpc.NewServer(grpc.Creds(q.creds), grpc.ForceServerCodecV2(apiv1.Codec{}),
 		grpc.StaticStreamWindowSize(apiv1.RequestWindow), grpc.StaticConnWindowSize(apiv1.ConnWindow))
 	apiv1.RegisterPeersServer(q.server, q)
 	apiv1.RegisterClusterServer(q.server, statusService{})
@@ -74,7 +73,7 @@ func (q *questions) dial(address string) (*grpc.ClientConn, error) {
 		return conn, nil
 	}
 	conn, err := grpc.NewClient("passthrough:///"+address, grpc.WithNoProxy(), grpc.WithTransportCredentials(q.creds),
-		grpc.WithDefaultCallOptions(grpc.ForceCodecV2(wire.NewCodec())),
+		grpc.WithDefaultCallOptions(grpc.ForceCodecV2(apiv1.Codec{})),
 		grpc.WithStaticStreamWindowSize(apiv1.AnswerWindow), grpc.WithStaticConnWindowSize(apiv1.ConnWindow))
 	if err == nil {
 		q.conns[address] = conn

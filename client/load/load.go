@@ -15,8 +15,6 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/encoding"
-	"google.golang.org/grpc/encoding/proto"
 	"google.golang.org/grpc/mem"
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
@@ -248,7 +246,7 @@ func sendUnaryLoad(ctx context.Context, p *pace, c *loadCaller) {
 			return
 		}
 		question := c.next()
-		if err := c.conn.Invoke(drainCtx, apiv1.Checks_Check_FullMethodName, question, answer, loadCodecOption); err == nil {
+		if err := c.conn.Invoke(drainCtx, apiv1.Checks_Check_FullMethodName, question, answer); err == nil {
 			c.recordAnswer(started, question, answer)
 		} else {
 			c.recordFailure(err, 1)
@@ -281,7 +279,6 @@ func runLoadStream(ctx context.Context, p *pace, c *loadCaller) error {
 		metadata.AppendToOutgoingContext(drainCtx, apiv1.ShortAnswersHeader, "1"),
 		&apiv1.Checks_ServiceDesc.Streams[0],
 		apiv1.Checks_CheckStream_FullMethodName,
-		loadCodecOption,
 	)
 	if err != nil {
 		c.recordFailure(err, 1)
@@ -560,26 +557,14 @@ func eachField(data []byte, visit func(protowire.Number, []byte) error) error {
 	return nil
 }
 
-// loadCodec is a gRPC codec that only encodes loadQuestion and decodes loadResponseCounts.
-type loadCodec struct{}
+var (
+	_ apiv1.RawEncoder = (*loadQuestion)(nil)
+	_ apiv1.RawDecoder = (*loadResponseCounts)(nil)
+)
 
-var loadCodecOption = grpc.ForceCodecV2(encoding.CodecV2(loadCodec{}))
+func (q *loadQuestion) EncodeRaw() mem.BufferSlice { return q.wire }
 
-func (loadCodec) Name() string { return proto.Name }
-
-func (loadCodec) Marshal(v any) (mem.BufferSlice, error) {
-	q, ok := v.(*loadQuestion)
-	if !ok {
-		return nil, fmt.Errorf("load: unexpected request type %T", v)
-	}
-	return q.wire, nil
-}
-
-func (loadCodec) Unmarshal(data mem.BufferSlice, v any) error {
-	a, ok := v.(*loadResponseCounts)
-	if !ok {
-		return fmt.Errorf("load: unexpected response type %T", v)
-	}
+func (a *loadResponseCounts) DecodeRaw(data mem.BufferSlice) error {
 	buffer := data.MaterializeToBuffer(mem.DefaultBufferPool())
 	defer buffer.Free()
 	return a.read(buffer.ReadOnlyData())

@@ -68,7 +68,7 @@ var englishThatIsData = map[string][]string{
 	"node/history/answers/service.go":   {"this node keeps no decisions; set decisions.keep and decisions.bytes in node.yaml"},
 	"node/history/trials/anonymizer.go": {`"a node"`},
 	"node/serving/answer.go":            {"scopes_version: "},
-	"node/base/wire/codec.go":           {"fields that this node does not know"},
+	"node/base/wire/unknownfields.go":   {"fields that this node does not know"},
 	"node/commands.go":                  {"; send the same bytes again"},
 	"node/peers.go":                     {"; send the same bytes again"},
 	"node/serving/payment.go": {

@@ -21,7 +21,7 @@ const maxBatch = 1024
 
 // ServerOptions returns the options that a gRPC server needs to answer checks.
 func (s *Service) ServerOptions() []grpc.ServerOption {
-	return []grpc.ServerOption{grpc.InTapHandle(s.AdmitCall), grpc.ForceServerCodecV2(wire.NewCodec())}
+	return []grpc.ServerOption{grpc.InTapHandle(s.AdmitCall), grpc.ForceServerCodecV2(apiv1.Codec{})}
 }
 
 // AdmitCall is called when the headers of a gRPC call have arrived. It rejects a check if the node

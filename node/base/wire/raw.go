@@ -20,7 +20,8 @@ type RawRequest struct {
 // because the pool's next size is a megabyte, which would waste memory.
 const maxPooledBytes = 32 << 10
 
-func (r *RawRequest) set(data mem.BufferSlice) {
+// DecodeRaw keeps the bytes of a request.
+func (r *RawRequest) DecodeRaw(data mem.BufferSlice) error {
 	r.Free()
 	if data.Len() > maxPooledBytes {
 		r.buffer = mem.SliceBuffer(data.Materialize())
@@ -28,6 +29,7 @@ func (r *RawRequest) set(data mem.BufferSlice) {
 		r.buffer = data.MaterializeToBuffer(mem.DefaultBufferPool())
 	}
 	r.Data = r.buffer.ReadOnlyData()
+	return nil
 }
 
 // Free returns the buffer to the pool.
@@ -75,8 +77,8 @@ type smallResponse struct {
 	data    [136]byte // enough for a typical plain answer
 }
 
-// copyData returns a copy of the data, because the transport may hold on to it after r is reused.
-func (r *RawResponse) copyData() mem.BufferSlice {
+// EncodeRaw returns a copy of the data, because the transport may hold on to it after r is reused.
+func (r *RawResponse) EncodeRaw() mem.BufferSlice {
 	if len(r.Data) <= len(smallResponse{}.data) {
 		small := &smallResponse{}
 		small.buffer = small.data[:copy(small.data[:], r.Data)]

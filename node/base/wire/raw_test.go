@@ -11,7 +11,7 @@ import (
 func TestBufferFitsTheRequest(t *testing.T) {
 	for _, size := range []int{maxPooledBytes, maxPooledBytes + 1, 1 << 20} {
 		var r RawRequest
-		r.set(mem.BufferSlice{mem.SliceBuffer(make([]byte, size/2)), mem.SliceBuffer(make([]byte, size-size/2))})
+		_ = r.DecodeRaw(mem.BufferSlice{mem.SliceBuffer(make([]byte, size/2)), mem.SliceBuffer(make([]byte, size-size/2))})
 		if len(r.Data) != size || cap(r.Data) > size+size/4 {
 			t.Errorf("a request of %d bytes got a buffer of %d", size, cap(r.Data))
 		}

@@ -147,7 +147,13 @@ func (h *Handler) call(w http.ResponseWriter, r *http.Request, m *method, b *buf
 		return nil, err
 	}
 	defer request.Free()
-	response, err := m.Handler(m.service, ctx, func(dst any) error { return h.config.Codec.Unmarshal(request, dst) }, h.config.Before)
+	decode := func(dst any) error {
+		if err := h.config.Codec.Unmarshal(request, dst); err != nil {
+			return fmt.Errorf("request: %w", err)
+		}
+		return nil
+	}
+	response, err := m.Handler(m.service, ctx, decode, h.config.Before)
 	if err != nil {
 		return nil, err
 	}

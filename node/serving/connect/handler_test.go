@@ -18,7 +18,6 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/node/base/wire"
 	"github.com/risknet/risknet/node/serving/connect"
 )
 
@@ -40,7 +39,7 @@ func (fakeChecks) Check(_ context.Context, q *apiv1.CheckRequest) (*apiv1.CheckR
 }
 
 func startServer(t *testing.T, interceptor grpc.UnaryServerInterceptor) *httptest.Server {
-	h := connect.New(connect.Config{Before: interceptor, Codec: wire.NewCodec(), MaxBytes: 1000})
+	h := connect.New(connect.Config{Before: interceptor, Codec: apiv1.Codec{}, MaxBytes: 1000})
 	apiv1.RegisterChecksServer(h, fakeChecks{})
 	server := httptest.NewServer(h)
 	t.Cleanup(server.Close)
@@ -155,7 +154,7 @@ func FuzzRequestBodies(f *testing.F) {
 	for _, seed := range []string{`{"payment":{"amount":12.5}}`, `{"subjects":[{},{"value":1}]}`, `{"payment":{"amount":[[`, "\ufeff{\n\"maxAgeMs\":\"x\"}", `{"amout":1}`} {
 		f.Add(seed)
 	}
-	h := connect.New(connect.Config{Codec: wire.NewCodec(), MaxBytes: 1000})
+	h := connect.New(connect.Config{Codec: apiv1.Codec{}, MaxBytes: 1000})
 	apiv1.RegisterChecksServer(h, fakeChecks{})
 	f.Fuzz(func(t *testing.T, body string) {
 		request := httptest.NewRequest(http.MethodPost, "/risknet.v1.Checks/Check", strings.NewReader(body))

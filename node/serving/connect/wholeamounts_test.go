@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/node/base/wire"
 	"github.com/risknet/risknet/node/serving/connect"
 )
 
@@ -17,7 +16,7 @@ import (
 type fakeHolds struct{ apiv1.UnimplementedHoldsServer }
 
 func TestHoldsServiceRejectsDecimalAmounts(t *testing.T) {
-	h := connect.New(connect.Config{Codec: wire.NewCodec(), MaxBytes: 1000})
+	h := connect.New(connect.Config{Codec: apiv1.Codec{}, MaxBytes: 1000})
 	apiv1.RegisterHoldsServer(h, fakeHolds{})
 	s := httptest.NewServer(h)
 	t.Cleanup(s.Close)
