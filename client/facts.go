@@ -62,9 +62,9 @@ func (q *Question) markAnswer(answer *apiv1.CheckResponse, isOwnNode bool) {
 
 // invokeCheck calls the method Check, and makes the request only when it knows the node.
 func (c *Client) invokeCheck(
-	ctx context.Context, conn grpc.ClientConnInterface, request func(isOwnNode bool) any, answer any, options ...grpc.CallOption,
+	ctx context.Context, conn grpc.ClientConnInterface, request func(isOwnNode bool) any, answer any,
 ) (isOwnNode bool, err error) {
-	stream, err := conn.NewStream(ctx, &grpc.StreamDesc{}, apiv1.Checks_Check_FullMethodName, options...)
+	stream, err := conn.NewStream(ctx, &grpc.StreamDesc{}, apiv1.Checks_Check_FullMethodName)
 	if err != nil {
 		return false, err
 	}
