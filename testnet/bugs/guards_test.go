@@ -65,7 +65,7 @@ var guards = map[string]bug{
 	"a restarted node is not reported as a clone": {"node/clones.go",
 		"if began <= history.lastAlive {", "if false {", "node", "TestOnlyAProcessThatReturns"},
 	"a node that ignored all commands replays its log": {"node/datadir.go",
-		"err != nil || !n.store.IgnoredAllCommands() {", "err != nil || true {", "testnet", "TestNodeReplaysSkippedLog"},
+		"if !n.store.IgnoredAllCommands() {", "if true {", "testnet", "TestNodeReplaysSkippedLog"},
 	"a server's claim to be the leader is verified": {"consensus/sender.go",
 		"return t.leaderClaims.verifyLeader(server, term)", "return nil", "consensus", "TestMessagesFromOthersThanTheLeaderChangeNothing"},
 	"only the leader can transfer leadership": {"consensus/sender.go",
