@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-//go:generate go test . ../cmd/risknet/internal/root ../cmd/risknet-export/internal/export ../node ../node/alarms ../node/config ../risk ../rules ../token -run PageOf|PermissionsPage -pages
+//go:generate go test . ../cmd/risknet/internal/root ../cmd/risknet-export/internal/export ../node ../node/replica/alarms ../node/base/config ../risk ../risk/token ../rules -run PageOf|PermissionsPage -pages
 
 var rewritePages = flag.Bool("pages", false, "rewrite the generated documentation pages instead of checking that they are up to date")
 
