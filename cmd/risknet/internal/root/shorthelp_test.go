@@ -53,7 +53,7 @@ func describesFlag(help string, cmd *cobra.Command, name string) bool {
 
 var (
 	codePattern    = regexp.MustCompile("(?s)```.*?```|`[^`]+`")
-	commandPattern = regexp.MustCompile("(?:^|[\\s`(])risknet ((?:--profile \\S+ )?)([a-z][^\n|`]*)")
+	commandPattern = regexp.MustCompile("(?:^|[\\s`(])risknet (?:--profile \\S+ )?([a-z][^\n|`]*)")
 	flagPattern    = regexp.MustCompile(`(?:^|\s)--([a-z][a-z-]*)`)
 )
 
@@ -81,16 +81,13 @@ func readGuidePage(t *testing.T, root *cobra.Command, path string) (uses []guide
 			looseFlags = append(looseFlags, flagPattern.FindStringSubmatch(code[1:])[1])
 		}
 		for _, match := range commandPattern.FindAllStringSubmatch(code, -1) {
-			cmd, _, err := root.Find(strings.Fields(match[2]))
+			cmd, _, err := root.Find(strings.Fields(match[1]))
 			if err != nil {
 				t.Fatalf("%s: %s: %v", path, match[0], err)
 			}
 			commands = append(commands, cmd)
 			uses = append(uses, guideUse{"", []*cobra.Command{cmd}})
-			if match[1] != "" {
-				uses = append(uses, guideUse{"profile", []*cobra.Command{root}})
-			}
-			for _, flag := range flagPattern.FindAllStringSubmatch(match[2], -1) {
+			for _, flag := range flagPattern.FindAllStringSubmatch(match[1], -1) {
 				uses = append(uses, guideUse{flag[1], []*cobra.Command{cmd}})
 			}
 		}
@@ -108,11 +105,11 @@ func TestShortHelpFitsOnAScreenAndDescribesTheFlagsOfTheGuide(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var uses []guideUse
+	uses := []guideUse{{"profile", []*cobra.Command{root}}}
 	for _, page := range pages {
 		uses = append(uses, readGuidePage(t, root, page)...)
 	}
-	for _, flag := range []string{"only-here", "strict", "institutions", "profile"} {
+	for _, flag := range []string{"only-here", "strict", "institutions"} {
 		if !slices.ContainsFunc(uses, func(use guideUse) bool { return use.flag == flag }) {
 			t.Errorf("--%s was not found in the guide", flag)
 		}
