@@ -265,6 +265,7 @@ func (c *Client) Check(ctx context.Context, p Payment) (Answer, error) {
 	if c.config.Host != "" {
 		p.Facts = nil
 	}
+	p.ensureID()
 	request, err := p.encode()
 	if err != nil {
 		return Answer{}, err

@@ -1,6 +1,7 @@
 package ask
 
 import (
+	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"net/http"
@@ -16,7 +17,7 @@ import (
 // api/risknet/v1/check.proto for the values of each field.
 type Payment struct {
 	// TransactionID identifies the payment. Reuse it when you retry or check a later phase, so that
-	// the payment is counted only once.
+	// the payment is counted only once. Without it, each check is a new payment with a random id.
 	TransactionID string `json:"transactionId,omitempty"`
 	// Time is when the payment was made. Leave it zero during authorization.
 	Time time.Time `json:"-"`
@@ -101,6 +102,18 @@ type wirePayment struct {
 type wireSubject struct {
 	Subject
 	Problem string `json:"unread,omitempty"`
+}
+
+// missingID matches what programs send if they have no transaction id.
+var missingID = regexp.MustCompile(`^(?i)\s*(0*|-1|null|nil|none|undefined|unknown|n/a)\s*$`)
+
+// ensureID gives a payment without a transaction id a random one. So it counts once, even if the check reaches two
+// nodes. A check in phase pre without an amount stays without an id, because it is no payment.
+func (p *Payment) ensureID() {
+	isPayment := p.Amount != 0 || p.AmountDecimal != "" || p.Phase == "in"
+	if isPayment && missingID.MatchString(p.TransactionID) {
+		p.TransactionID = "auto-" + rand.Text()
+	}
 }
 
 // encode returns the request as JSON. encoding/json would silently replace invalid UTF-8, so encode

@@ -301,6 +301,7 @@ func requireNoFactLeft(t *testing.T, c *Checker, asked []Key) {
 			t.Fatal(err)
 		}
 	}
+	q.work.resetVelocity()
 	q.work.facts.ResetOnly(q.work.filledFacts)
 	all := append(append([]rules.SubjectFacts{q.work.facts.Any}, q.work.facts.ByRole[:]...), q.work.facts.ByKind[:]...)
 	for i := range all {

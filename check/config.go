@@ -36,9 +36,9 @@ type Config struct {
 	// is called only for these two decisions. Nil means that there are no placeholders.
 	Nobody func(q *Query, subject int, asked *risk.TokenLookup) (note Note, nobody bool)
 
-	// IsPlaceholder reports whether a subject's value is a placeholder, which is counted neither as a
-	// subject nor as a counterparty. Unlike Nobody, it is called in most checks, so it must be fast. Nil
-	// means that there are no placeholders.
+	// IsPlaceholder recognizes a placeholder without [Subject.IsPlaceholder], as in a decision that an
+	// earlier release has stored. Unlike Nobody, it is called in most checks, so it must be fast. It may
+	// be nil.
 	IsPlaceholder func(q *Query, subject int) bool
 
 	// Products returns the products that the payee's acquirer may use at time now. Rules can read the

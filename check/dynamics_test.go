@@ -24,7 +24,7 @@ func paymentAt(k Key, at, amount int64) *counters.Payment {
 
 // withID gives a payment a transaction id.
 func withID(p *counters.Payment, id int) *counters.Payment {
-	p.Key, p.HasID = counters.MixHashes(uint64(id), p.Subject), true
+	p.Key = counters.MixHashes(uint64(id), p.Subject)
 	return p
 }
 

@@ -9,7 +9,7 @@ import (
 // counters no longer recognise it.
 func (w *workspace) markEarlierSubjects(q *Query, store *counters.Store) {
 	isUnknownPayment := w.isPayment(&q.Payment) && !w.isRecognised(store)
-	if !w.payment.HasID || !isUnknownPayment && !w.isRefund {
+	if q.Payment.TransactionID == "" || !isUnknownPayment && !w.isRefund {
 		return
 	}
 	at, advice, subjects := q.FindEarlier(q)

@@ -1,6 +1,7 @@
 package check
 
 import (
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"math"
@@ -83,18 +84,19 @@ type modelSubject struct {
 }
 
 type modelPayment struct {
-	account, merchant            int     // placeholder until a check names it
-	amounts                      []int64 // of its checks, except those that were refused for another amount
-	amount                       int64   // the one that counts
-	currency                     string
-	hasIn, isRefused, isApproved bool
-	entries                      map[modelSubject]*modelEntry
+	account, merchant                    int     // placeholder until a check names it
+	amounts                              []int64 // of its checks, except those that were refused for another amount
+	amount                               int64   // the one that counts
+	currency                             string
+	hasPre, hasIn, isRefused, isApproved bool
+	entries                              map[modelSubject]*modelEntry
 }
 
 // modelEntry is a payment as one subject has counted it.
 type modelEntry struct {
 	payment                             *modelPayment
 	party                               modelSubject // zero for none
+	standIn                             modelSubject // the party until the payer was named; a busy subject keeps it
 	at                                  int64
 	isUsual, isDenied, declined, isSign bool
 }
@@ -118,15 +120,18 @@ func (h *modelHabit) add(amount, sign int64) {
 
 func modelSubjectOf(q *Query, i int) (s modelSubject, isCounted bool) {
 	s = modelSubject{q.Institution, q.Subjects[i].Kind, numberOf(&q.Subjects[i])}
-	return s, s.number != placeholder
+	return s, s.number != placeholder && !q.Subjects[i].IsName
 }
 
 func counterpartyOf(q *Query, i int) modelSubject {
-	candidates := []int{merchantAt}
-	if i == merchantAt {
-		candidates = []int{accountAt, deviceAt, ipAt}
+	candidates := []int{accountAt, deviceAt, ipAt}
+	if i == accountAt {
+		candidates = []int{merchantAt}
 	}
 	for _, j := range candidates {
+		if j == i {
+			break
+		}
 		if s, isCounted := modelSubjectOf(q, j); isCounted {
 			return s
 		}
@@ -146,17 +151,32 @@ func (m *model) repeated(q *Query) *modelPayment {
 	differs := func(known, at int) bool {
 		return known != placeholder && numberOf(&q.Subjects[at]) != placeholder && known != numberOf(&q.Subjects[at])
 	}
-	var afterPre *modelPayment
+	var afterPre, notified *modelPayment
 	for _, p := range slices.Backward(m.orders[q.Payment.TransactionID]) {
 		switch {
-		case p.isApproved || differs(p.account, accountAt) || differs(p.merchant, merchantAt):
+		case q.Payment.TransactionID == "" || differs(p.account, accountAt) || differs(p.merchant, merchantAt):
+		case p.isApproved:
+			if p.hasPre && p.hasIn && q.Payment.Phase == risk.PhaseIn && q.Payment.Amount == p.secondAmount() {
+				notified = cmp.Or(notified, p)
+			}
 		case slices.Contains(p.amounts, q.Payment.Amount):
 			return p
 		case q.Payment.Phase == risk.PhaseIn && !p.hasIn && afterPre == nil:
 			afterPre = p
 		}
 	}
-	return afterPre
+	return cmp.Or(afterPre, notified)
+}
+
+// secondAmount returns the last amount that differs from the first, or else the first.
+func (p *modelPayment) secondAmount() int64 {
+	second := p.amounts[0]
+	for _, amount := range p.amounts {
+		if amount != p.amounts[0] {
+			second = amount
+		}
+	}
+	return second
 }
 
 // add counts a check, and returns its payment.
@@ -168,9 +188,10 @@ func (m *model) add(q *Query, now int64) *modelPayment {
 		m.orders[q.Payment.TransactionID] = append(m.orders[q.Payment.TransactionID], p)
 	}
 	p.account, p.merchant = max(p.account, numberOf(&q.Subjects[accountAt])), max(p.merchant, numberOf(&q.Subjects[merchantAt]))
-	oldAmount, isIgnored := p.amount, isDenied && amount != p.amount
+	oldAmount, isIgnored := p.amount, isDenied && amount != p.amount || p.isApproved
 	if !isIgnored {
 		p.amounts, p.hasIn = append(p.amounts, amount), p.hasIn || q.Payment.Phase == risk.PhaseIn
+		p.hasPre = p.hasPre || q.Payment.Phase == risk.PhasePre
 		if amount >= p.amount || p.isRefused {
 			p.amount, p.isRefused = amount, isDenied
 		}
@@ -178,6 +199,9 @@ func (m *model) add(q *Query, now int64) *modelPayment {
 	for i := range q.Subjects {
 		s, isCounted := modelSubjectOf(q, i)
 		e, isRetry := p.entries[s]
+		if party := counterpartyOf(q, i); isRetry && party != e.party {
+			e.standIn, e.party = e.party, party
+		}
 		if !isCounted || isRetry && isIgnored {
 			continue
 		}
@@ -186,8 +210,11 @@ func (m *model) add(q *Query, now int64) *modelPayment {
 			p.entries[s], m.lists[s] = e, append(m.lists[s], e)
 		}
 		wasUsual := e.isUsual
-		e.isDenied, e.declined = isDenied, false
 		e.isUsual = !isDenied && q.Payment.MCC != largeMCC
+		if passesAgain := wasUsual && !e.declined && e.isUsual; isRetry && !isDenied && !passesAgain {
+			e.at = now
+		}
+		e.isDenied, e.declined = isDenied, false
 		e.isSign = e.isSign || q.Payment.MCC == largeMCC && (wasUsual || !isRetry)
 		h := m.habit(s, p.currency, now)
 		if wasUsual {
@@ -204,6 +231,9 @@ func (m *model) add(q *Query, now int64) *modelPayment {
 }
 
 func (m *model) decline(p *modelPayment) {
+	if p.isApproved {
+		return
+	}
 	p.isRefused = true
 	for _, e := range p.entries {
 		e.declined = true
@@ -264,7 +294,12 @@ func (m *model) facts(q *Query, s modelSubject, now int64, eighths time.Duration
 			v.PaidCountToday++
 			v.PaidAmountToday += amount
 		}
-		newestOf[e.party] = max(newestOf[e.party], e.at)
+		if eighths > 0 {
+			newestOf[e.standIn] = max(newestOf[e.standIn], e.at)
+		}
+		if eighths > 0 || e.standIn.kind != risk.KindDevice {
+			newestOf[e.party] = max(newestOf[e.party], e.at)
+		}
 	}
 	delete(newestOf, modelSubject{})
 	for _, at := range newestOf {
@@ -364,15 +399,12 @@ func (e *estimates) compare(got, exact, longer *rules.Velocity, amount int64) st
 func payerOf(q *Query) rules.Velocity {
 	want, other := q.Facts().ByKind[risk.KindAccount].Moves, q.Facts().ByKind[risk.KindDevice].Moves
 	if numberOf(&q.Subjects[accountAt]) == placeholder {
+		clear(other.Parties[:]) // those of a device are payers
 		return other
 	}
 	for w := range want.Count {
 		want.Count[w] = max(want.Count[w], other.Count[w])
-		want.Amount[w] = max(want.Amount[w], other.Amount[w])
-		want.Parties[w] = max(want.Parties[w], other.Parties[w])
+		want.Setbacks.DeclinedCount[w] = max(want.Setbacks.DeclinedCount[w], other.Setbacks.DeclinedCount[w])
 	}
-	mergeSetbacks(&want.Setbacks, &other.Setbacks)
-	want.PaidCountToday = max(want.PaidCountToday, other.PaidCountToday)
-	want.PaidAmountToday = max(want.PaidAmountToday, other.PaidAmountToday)
 	return want
 }

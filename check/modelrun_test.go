@@ -64,6 +64,9 @@ func runModel(t *testing.T, checks int, bytes int64) *modelRun {
 		verdict := mustCheck(t, r.nodes[node], q)
 		advice := verdict.Advice
 		r.compare(q, verdict, n)
+		if q.Payment.TransactionID != "" && tr.rng.IntN(10) == 0 { // a hedged copy overtakes the feed
+			mustCheck(t, r.nodes[1-node], &Query{Payment: q.Payment, Subjects: q.Subjects, Institution: q.Institution, IsPast: q.IsPast})
+		}
 		r.exchange()
 		if q.Payment.IsRefund {
 			r.model.addSetback(q, rules.Refund, tr.now)
@@ -127,9 +130,12 @@ func (r *modelRun) compare(q *Query, verdict *risk.Verdict, n int) {
 		exact.StolenCardSigns = m.signs(s, now)
 		// A busy subject cannot tell whether a repetition's counterparty has come with this payment or with another
 		// in the same seconds.
-		if own := m.repeated(q); own != nil && own.entries[s] != nil && own.entries[s].party != counterpartyOf(q, i) {
-			for w := range exact.Parties {
-				exact.Parties[w]--
+		if own := m.repeated(q); own != nil && own.entries[s] != nil {
+			if e := own.entries[s]; e.party != counterpartyOf(q, i) || e.standIn != (modelSubject{}) {
+				for w := range exact.Parties {
+					exact.Parties[w]--
+					longer.Parties[w]++
+				}
 			}
 		}
 		if slices.ContainsFunc(verdict.Reasons, func(reason risk.Reason) bool { return reason.Text == fullMemoryNote().Text }) {
@@ -159,7 +165,7 @@ func (r *modelRun) allowForLoss(exact *rules.Velocity) {
 // end reports an outcome now and then, at both nodes, because each may have an answer.
 func (r *modelRun) end(q *Query, advice risk.Advice, p *modelPayment, n int) {
 	rng, now := r.traffic.rng, *r.now
-	stored := &Query{Payment: q.Payment, Subjects: q.Subjects, Institution: q.Institution, Now: time.UnixMilli(now)}
+	stored := &Query{Payment: q.Payment, Subjects: q.Subjects, Institution: q.Institution, DecisionID: q.DecisionID, Now: time.UnixMilli(now)}
 	report := Report{ID: fmt.Sprint(n)}
 	switch rng.IntN(10) {
 	case 0:

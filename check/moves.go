@@ -2,7 +2,6 @@ package check
 
 import (
 	"encoding/binary"
-	"math"
 	"math/bits"
 	"slices"
 	"sync"
@@ -19,7 +18,9 @@ type countedSubject struct {
 	subject   int // index in the query
 	role      risk.Role
 	kind      risk.Kind
-	isForRole bool // its facts count for its role, and not only for its kind
+	isForKind bool // its facts count for its kind
+	share     roleShare
+	partyRole risk.Role // of its counterparty
 	party     counters.Party
 	hash      uint64
 	former    uint64 // its hash under the previous token key; 0 for none
@@ -30,7 +31,7 @@ type countedSubject struct {
 
 // countedRole returns the role for which the subject's facts count, or 0.
 func (s *countedSubject) countedRole() risk.Role {
-	if s.isForRole {
+	if s.share != 0 {
 		return s.role
 	}
 	return 0
@@ -45,6 +46,7 @@ func (w *workspace) setVelocity(q *Query) {
 	}
 	w.findCountedSubjects(q, wants)
 	if len(w.countedSubjects) == 0 {
+		w.noteUncountedPre(q, wants)
 		return
 	}
 	if q.Foreign != nil {
@@ -55,47 +57,46 @@ func (w *workspace) setVelocity(q *Query) {
 		return
 	}
 	d := w.checker.config.Dynamics
+	if w.store = d.store; q.isRowWithoutID() {
+		w.store = q.File.counters()
+	}
 	w.addCounterNotes(d)
 	if changes := d.keyChanges.Load(); changes != nil {
 		w.addKeyChangeNote(changes, wants)
 	}
 	w.warmCounters(d.store)
 	w.takeTurn(q, wants)
-	w.identifyPayment(q)
+	w.identifyPayment()
 	if q.IsPast && q.FindEarlier != nil {
 		w.markEarlierSubjects(q, d.store)
 	}
-	hasPayer := slices.ContainsFunc(w.countedSubjects, func(s countedSubject) bool { return q.Subjects[s.subject].IsPayer() })
 	var m rules.Velocity
 	mayLackPayments := false
 	for i := range w.countedSubjects {
 		s := &w.countedSubjects[i]
-		mayLackPayments = d.store.Read(w.paymentOf(s), &m) || mayLackPayments
-		if wants.ReadsSetbacks() {
-			mayLackPayments = w.readSetbacks(s, wants) || mayLackPayments
+		mayLackPayments = w.readCounters(d.store, s, &m) || mayLackPayments
+		if w.store != d.store && w.store != nil {
+			mayLackPayments = w.addFileRows(s, &m) || mayLackPayments
 		}
-		if wants.Kinds[s.kind] {
-			w.countedFacts.Kinds |= 1 << s.kind
-			mergeCounts(&w.facts.ByKind[s.kind].Moves, &m)
-			mergeHabit(&w.facts.ByKind[s.kind].Moves, &m)
-		}
-		if !s.isForRole {
-			continue
-		}
-		w.countedFacts.Roles |= 1 << s.role
-		mergeCounts(&w.facts.ByRole[s.role].Moves, &m)
-		// Several people may share a device, so its habit counts only if nothing else identifies the payer.
-		if s.role != risk.RolePayer || q.Subjects[s.subject].IsPayer() || s.kind == risk.KindDevice && !hasPayer {
-			mergeHabit(&w.facts.ByRole[s.role].Moves, &m)
-		}
+		w.mergeFacts(s, &m)
 	}
 	if mayLackPayments {
 		w.addNote(fullMemoryNote())
 	}
 }
 
+// readCounters reads a subject's facts from a store. The result is that of [counters.Store.Read].
+func (w *workspace) readCounters(store *counters.Store, s *countedSubject, into *rules.Velocity) (mayLackPayments bool) {
+	mayLackPayments = store.Read(w.paymentOf(s), into)
+	if w.programs.neededFacts.ReadsSetbacks() {
+		mayLackPayments = w.readSetbacks(store, s, &into.Setbacks) || mayLackPayments
+	}
+	return mayLackPayments
+}
+
 // resetVelocity forgets the counters of the last check. They are large, so it clears only those that were set.
 func (w *workspace) resetVelocity() {
+	w.store = nil
 	for roles := w.countedFacts.Roles; roles != 0; roles &= roles - 1 {
 		w.facts.ByRole[bits.TrailingZeros32(roles)].Moves = rules.Velocity{}
 	}
@@ -125,7 +126,7 @@ func (w *workspace) readsCounters(program *rules.Program) bool {
 		return false
 	}
 	wants := program.NeededFacts()
-	return slices.ContainsFunc(w.countedSubjects, func(s countedSubject) bool { return s.isForRole && wants.Roles[s.role] || wants.Kinds[s.kind] })
+	return slices.ContainsFunc(w.countedSubjects, func(s countedSubject) bool { return s.share != 0 && wants.Roles[s.role] || wants.Kinds[s.kind] })
 }
 
 // addCounterNotes adds the reasons why the counts may be too low.
@@ -162,36 +163,18 @@ func (w *workspace) findCountedSubjects(q *Query, wants *rules.NeededFacts) {
 	w.payment = counters.Payment{
 		Now: w.now, At: w.now, Amount: q.Payment.Amount, Currency: counters.CurrencyOf(currency),
 		Windows: wants.Windows, ReadsToday: wants.Today, UTCOffsetMinutes: w.programs.utcOffsetMinutes,
-		HasID: q.Payment.TransactionID != "",
 	}
 	if q.IsPast && 0 < q.Payment.Time && q.Payment.Time < w.now {
 		w.payment.At, w.payment.IsPast = q.Payment.Time, true
 	}
 	w.knownHashes = 0
-	payer, payee := w.partyHash(q, risk.RolePayer), w.partyHash(q, risk.RolePayee)
+	payer, payee := w.findParty(q, risk.RolePayer), w.findParty(q, risk.RolePayee)
 	salt := w.checker.institutionSalt(q)
 	w.describeAttempt(q, payer, currency, salt)
 	for i := range q.Subjects {
-		s := &q.Subjects[i]
-		// Many payers share one address, so it does not count for any of them.
-		isForRole := wants.Roles[s.Role] && (s.Role != risk.RolePayer || s.Kind != risk.KindIP)
-		if !isForRole && !wants.Kinds[s.Kind] || w.countedHash(q, i) == 0 {
-			continue
-		}
-		hash := w.countedHash(q, i)
-		subject := countedSubject{subject: i, role: s.Role, kind: s.Kind, isForRole: isForRole, hash: max(1, w.view.counterHash(s, hash)^salt)}
-		switch {
-		case s.Role == risk.RolePayer:
-			subject.party = counters.PartyOf(payee)
-		case s.Role == risk.RolePayee || hash != payer: // a payer who appears twice is not their own counterparty
-			subject.party = counters.PartyOf(payer)
-		}
-		if former := formerHash(s); former != 0 {
-			subject.former = w.view.counterHash(s, former) ^ salt
-		}
-		w.countedSubjects = append(w.countedSubjects, subject)
+		w.addCountedSubject(q, i, wants, payer, payee, salt)
 	}
-	w.setKeys(q)
+	w.setKeys()
 }
 
 // institutionSalt returns what separates a guest's subjects from those of other institutions. It is 0
@@ -254,22 +237,26 @@ func mergeHabit(merged, subject *rules.Velocity) {
 // countPayment counts the payment once for each subject. It runs after the verdict, because a
 // stopped payment must not affect the usual amounts.
 func (w *workspace) countPayment(q *Query) {
-	if len(w.countedSubjects) > 0 && w.isRefund && !w.isLookUp {
+	if w.store == nil {
+		return
+	}
+	if w.isRefund && !w.isLookUp {
 		w.addSetback(rules.Refund, &w.programs.neededFacts)
 	}
-	if len(w.countedSubjects) == 0 || !w.isPayment(&q.Payment) {
+	if !w.isPayment(&q.Payment) {
 		return
 	}
 	w.setVerdictOfPayment(w.verdict.Advice)
 	w.payment.IsDenied = w.payment.IsDenied || w.isAboveLimit(q.Payment.Amount)
 	if w.attempt.Order != 0 {
-		w.payment.Amounts = w.checker.config.Dynamics.store.AddCheck(&w.attempt, w.payment.IsDenied)
+		w.payment.Amounts = w.store.AddCheck(&w.attempt, w.payment.IsDenied)
 	}
 	hasUnusualAmount := w.hasUnusualAmount()
 	for i := range w.countedSubjects {
 		if s := &w.countedSubjects[i]; !w.isRepeatedSubject(i) {
 			w.payment.HasUnusualAmount = hasUnusualAmount && q.Subjects[s.subject].IsPayer()
-			w.checker.config.Dynamics.store.Add(w.paymentOf(s))
+			w.compareParties(s)
+			w.store.Add(w.paymentOf(s))
 		}
 	}
 }
@@ -284,37 +271,13 @@ func (w *workspace) isRepeatedSubject(i int) bool {
 	return slices.ContainsFunc(w.countedSubjects[:i], func(o countedSubject) bool { return o.hash == w.countedSubjects[i].hash })
 }
 
-// partyHash returns the hash of the subject that stands for a role as a counterparty, or 0 if there
-// is none. It is the one with the lowest kind, so that the order of the subjects makes no difference.
-// A payer's device or address is used only if nothing else identifies the payer.
-func (w *workspace) partyHash(q *Query, role risk.Role) (hash uint64) {
-	lowest := math.MaxInt
-	for i := range q.Subjects {
-		s := &q.Subjects[i]
-		if s.Role != role {
-			continue
-		}
-		order := int(s.Kind)
-		switch {
-		case role != risk.RolePayer || s.IsPayer():
-		case s.Kind == risk.KindIP:
-			order += 2 * int(risk.Kinds)
-		default:
-			order += int(risk.Kinds)
-		}
-		if order < lowest && w.countedHash(q, i) != 0 {
-			hash, lowest = w.countedHash(q, i), order
-		}
-	}
-	return hash
-}
-
-// countedHash returns the hash of a subject, or 0 if it is a placeholder or has no token to count by.
+// countedHash returns the hash of a subject, or 0 if it is a name or a placeholder, or has no token to count by.
 func (w *workspace) countedHash(q *Query, i int) uint64 {
 	if w.knownHashes>>i&1 == 0 {
 		w.knownHashes |= 1 << i
-		w.hashes[i] = subjectHash(&q.Subjects[i])
-		if isPlaceholder := w.checker.config.IsPlaceholder; w.hashes[i] != 0 && isPlaceholder != nil && isPlaceholder(q, i) {
+		s, isPlaceholder := &q.Subjects[i], w.checker.config.IsPlaceholder
+		w.hashes[i] = subjectHash(s)
+		if s.IsName || s.IsPlaceholder || w.hashes[i] != 0 && isPlaceholder != nil && isPlaceholder(q, i) {
 			w.hashes[i] = 0
 		}
 	}

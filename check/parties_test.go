@@ -24,7 +24,7 @@ func TestDeviceCountsItsCounterparties(t *testing.T) {
 	}{
 		"a device without a role counts payers":          {risk.RoleOther, 5},
 		"the payee's device counts payers":               {risk.RolePayee, 5},
-		"the payer's device counts payees":               {risk.RolePayer, 1},
+		"the payer's device counts payers":               {risk.RolePayer, 5},
 		"a device that is also the payer counts nothing": {0, 0}, // role 0: the device is added in both roles
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -43,9 +43,7 @@ func TestDeviceCountsItsCounterparties(t *testing.T) {
 					addSubject(device, risk.RolePayer)
 				} else {
 					addSubject(device, c.role)
-					if c.role != risk.RolePayer {
-						addSubject(Key{risk.KindPhone, risk.Token{2, payer}}, risk.RolePayer)
-					}
+					addSubject(Key{risk.KindPhone, risk.Token{2, payer}}, risk.RolePayer)
 				}
 				addSubject(Key{risk.KindMerchant, risk.Token{3}}, risk.RolePayee)
 				mustCheck(t, checker, q)

@@ -106,51 +106,13 @@ func TestRepeatedQueryCountsOnePayment(t *testing.T) {
 	}
 }
 
-// A payment without a transaction id is identified by payer, payee, amount and time.
-func TestRepeatedQueryWithoutAnIDCountsOnePayment(t *testing.T) {
-	first := risk.Payment{Amount: 100, Currency: "CNY", Phase: risk.PhasePre}
-	editPayment := func(edit func(*risk.Payment)) risk.Payment {
-		p := first
-		edit(&p)
-		return p
+func TestEachQueryWithoutAnIDIsAPayment(t *testing.T) {
+	test := newPayerTest(t, countingRules)
+	for _, phase := range []risk.Phase{risk.PhasePre, risk.PhasePre, risk.PhaseIn} {
+		test.check(risk.Payment{Amount: 100, Currency: "CNY", Phase: phase}, 1)
 	}
-	setTime := func(delay time.Duration) func(*risk.Payment) {
-		return func(p *risk.Payment) { p.Time = startTime + delay.Milliseconds() }
-	}
-	for name, c := range map[string]struct {
-		first, second risk.Payment
-		payee         int
-		delay         time.Duration
-		want          int64
-	}{
-		"a retry after a timeout":                      {first, first, 1, time.Second, 1},
-		"a retry after a minute":                       {first, first, 1, time.Minute, 1},
-		"a query in phase pre and another in phase in": {first, editPayment(func(p *risk.Payment) { p.Phase = risk.PhaseIn }), 1, 40 * time.Second, 1},
-		"an identical payment after two minutes":       {first, first, 1, 2 * time.Minute, 2},
-		"an identical payment after an hour":           {first, first, 1, time.Hour, 2},
-		"another amount":                               {first, editPayment(func(p *risk.Payment) { p.Amount = 200 }), 1, time.Second, 2},
-		"another currency":                             {first, editPayment(func(p *risk.Payment) { p.Currency = "EUR" }), 1, time.Second, 2},
-		"another payee":                                {first, first, 2, time.Second, 2},
-		"a second query with an id":                    {first, editPayment(func(p *risk.Payment) { p.TransactionID = "T-1" }), 1, time.Second, 2},
-		"queries without an id and an amount":          {editPayment(func(p *risk.Payment) { p.Amount, p.Phase = 0, risk.PhaseIn }), editPayment(func(p *risk.Payment) { p.Amount, p.Phase = 0, risk.PhaseIn }), 1, time.Second, 2},
-		"two backdated payments with different times":  {editPayment(setTime(-time.Hour)), editPayment(setTime(-2 * time.Hour)), 1, time.Second, 2},
-		"a backdated payment, repeated after an hour":  {editPayment(setTime(-time.Hour)), editPayment(setTime(-time.Hour)), 1, time.Hour, 1},
-		"a time only in the second query":              {first, editPayment(setTime(3 * time.Second)), 1, 5 * time.Second, 1},
-		"two queries with times 10 seconds apart":      {editPayment(setTime(0)), editPayment(setTime(-10 * time.Second)), 1, time.Second, 1},
-	} {
-		t.Run(name, func(t *testing.T) {
-			test := newPayerTest(t, countingRules)
-			test.check(c.first, 1)
-			for i := range 50 { // other payments between the two queries
-				test.q.Subjects[1].Asked[0].Token = risk.Token{2, byte(i)}
-				mustCheck(t, test.c, test.q)
-			}
-			test.now = test.now.Add(c.delay)
-			test.check(c.second, c.payee)
-			if got := test.countToday(); got != c.want {
-				t.Errorf("got %d counted payments, want %d", got, c.want)
-			}
-		})
+	if got := test.countToday(); got != 3 {
+		t.Errorf("got %d counted payments, want 3", got)
 	}
 }
 

@@ -1,17 +1,16 @@
 package check
 
 import (
-	"cmp"
-
 	"github.com/risknet/risknet/check/internal/counters"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/payment"
 	"github.com/risknet/risknet/rules"
 )
 
 // describeAttempt sets w.attempt. Its Hash identifies a payment or a refund, and is stable across processes. It
-// covers transaction id, amount, currency and payee. If there is no id, the payer and the time are used instead; see
-// [counters.WithTime]. If the payer, the payee or the amount is also missing, it is 0, and each query counts.
-func (w *workspace) describeAttempt(q *Query, payer uint64, currency string, salt uint64) {
+// covers transaction id, amount, currency and payee. Without an id, [Query.DecisionID] takes its place, so that only an
+// outcome finds the payment again. If that is missing too, it is 0.
+func (w *workspace) describeAttempt(q *Query, payer party, currency string, salt uint64) {
 	p := &q.Payment
 	w.attempt = counters.Check{Amount: p.Amount, Now: w.now, IsIn: w.phase == risk.PhaseIn, IsLater: q.IsPast || q.IsLookUp}
 	w.isRefund = p.IsRefund && w.phase == risk.PhasePost && p.Amount > 0
@@ -27,6 +26,9 @@ func (w *workspace) describeAttempt(q *Query, payer uint64, currency string, sal
 		w.attempt.Order = max(1, counters.MixHashes(idHash, letters^salt))
 		w.addParties(q, risk.RolePayer)
 		w.addParties(q, risk.RolePayee)
+		if payer.kind == risk.KindDevice { // it may change, so the attempt only notes that there is one
+			w.attempt.Parties.Add(risk.RolePayer, payer.kind, 0)
+		}
 	}
 	// Here a placeholder is as good as any payee. A stored answer has only tokens, which do not reveal
 	// every placeholder, and a correction must find the same hash.
@@ -35,10 +37,10 @@ func (w *workspace) describeAttempt(q *Query, payer uint64, currency string, sal
 		payee = subjectHash(&q.Subjects[i])
 	}
 	if idHash == 0 {
-		if payer == 0 || payee == 0 || p.Amount == 0 {
-			return
-		}
-		idHash = payer
+		idHash = hashID(q.DecisionID)
+	}
+	if idHash == 0 {
+		return
 	}
 	w.attempt.Hash = max(1, counters.MixHashes(counters.MixHashes(idHash, payee), counters.MixHashes(uint64(p.Amount), letters)))
 }
@@ -47,8 +49,15 @@ func (w *workspace) describeAttempt(q *Query, payer uint64, currency string, sal
 func (w *workspace) addParties(q *Query, role risk.Role) {
 	for i := range q.Subjects {
 		s := &q.Subjects[i]
-		if s.Role == role && s.Kind != risk.KindDevice && s.Kind != risk.KindIP && w.countedHash(q, i) != 0 {
-			w.attempt.Parties.Add(role, s.Kind, w.countedHash(q, i))
+		if s.Role != role || s.Kind == risk.KindDevice || s.Kind == risk.KindIP {
+			continue
+		}
+		hash := w.countedHash(q, i)
+		if s.IsName && payment.IsParty(role, s.IsName, s.IsPlaceholder) {
+			hash = subjectHash(s)
+		}
+		if hash != 0 {
+			w.attempt.Parties.Add(role, s.Kind, hash)
 		}
 	}
 }
@@ -66,29 +75,44 @@ func hashID(id string) uint64 {
 }
 
 // setKeys derives the subjects' keys from w.attempt.
-func (w *workspace) setKeys(q *Query) {
+func (w *workspace) setKeys() {
 	if w.attempt.Hash == 0 {
 		return
 	}
 	for i := range w.countedSubjects {
 		s := &w.countedSubjects[i]
 		s.key = max(1, counters.MixHashes(w.attempt.Hash, s.hash))
-		if !w.payment.HasID {
-			s.key = counters.WithTime(s.key, cmp.Or(q.Payment.Time, w.now))
-		}
 	}
 }
 
 // identifyPayment finds out which of the payments with its transaction id a check is about.
-func (w *workspace) identifyPayment(q *Query) {
+func (w *workspace) identifyPayment() {
 	if w.attempt.Order == 0 {
 		return
 	}
 	assumed := w.attempt.Hash
 	w.payment.Amounts = w.checker.config.Dynamics.store.Identify(&w.attempt)
 	if w.attempt.Hash != assumed {
-		w.setKeys(q)
+		w.setKeys()
 	}
+}
+
+// noteUncountedPre prepares to record the attempt of a check in phase pre that has no counted subject. The payer may
+// be known only at the in, and a repeated notification is recognised by its pre.
+func (w *workspace) noteUncountedPre(q *Query, wants *rules.NeededFacts) {
+	if w.attempt.Order != 0 && !w.attempt.IsIn && q.Foreign == nil {
+		w.store = w.checker.config.Dynamics.store
+		w.takeTurn(q, wants)
+		w.identifyPayment()
+	}
+}
+
+// compareParties tells a subject whether this check names its counterparty better than the earlier checks did.
+func (w *workspace) compareParties(s *countedSubject) {
+	before, now := w.attempt.Known.Standing(s.partyRole), w.attempt.Parties.Standing(s.partyRole)
+	wasOwnParty := s.role == s.partyRole && s.kind == risk.KindDevice // it stood for the payer
+	w.payment.IsFirstParty = now < before && (before == payment.Address || wasOwnParty)
+	w.payment.IsBetterParty = now < before && now == payment.Identifying
 }
 
 // takeTurn keeps other checks of the same order or payer waiting until this one is counted. Or they would all
@@ -104,6 +128,9 @@ func (w *workspace) takeTurn(q *Query, wants *rules.NeededFacts) {
 	readsCounts := wants.Windows != 0 || wants.Today
 	for i := range w.countedSubjects {
 		s := &w.countedSubjects[i]
+		if s.share == shareParties { // its stand-in takes the turn
+			continue
+		}
 		if readsCounts && s.role != risk.RolePayee && s.kind != risk.KindIP || wants.ReadsToday(s.role, s.kind) {
 			w.turn.Add(s.hash)
 		}

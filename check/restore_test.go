@@ -200,23 +200,17 @@ func TestIdleSubjectsAreDeleted(t *testing.T) {
 	}
 }
 
-// A payment without a transaction id is recognised by its parties, amount and time, even after a
-// restart.
 func TestRetryAfterARestartIsNotCounted(t *testing.T) {
 	d, saved := NewVelocityCounters(100, 0, 0), &savedPortions{}
 	d.TrackChanges()
-	paymentWithoutID := func(now int64) *counters.Payment {
-		p := paymentAt(keyNumber(1), now, 1)
-		p.Key = counters.WithTime(counters.MixHashes(9, 7), now)
-		return p
-	}
-	d.store.Add(paymentWithoutID(startTime))
+	payment := func(now int64) *counters.Payment { return withID(paymentAt(keyNumber(1), now, 1), 7) }
+	d.store.Add(payment(startTime))
 	saved.save(d, startTime, false)
-	for elapsed, isCounted := range map[int64]bool{1000: true, 50_000: true, 120_000: false} {
+	for elapsed, isCounted := range map[int64]bool{1000: true, 120_000: true, dayMillis + 60_000: false} {
 		now := startTime + elapsed
 		restarted, _ := saved.restart(t, now, 100)
-		restarted.store.Add(paymentWithoutID(now))
-		if got := velocityAt(restarted, keyNumber(1), now, 1).Count[2] == 1; got != isCounted {
+		restarted.store.Add(payment(now))
+		if got := velocityAt(restarted, keyNumber(1), now, 1).Count[4] == 1; got != isCounted {
 			t.Errorf("after %d ms: got isCounted = %v, want %v", elapsed, got, isCounted)
 		}
 	}

@@ -7,7 +7,17 @@ import (
 
 // isRead reports whether a rule reads a setback of the subject.
 func (s *countedSubject) isRead(setback rules.Setback, wants *rules.NeededFacts) bool {
-	return wants.ReadsSetback(setback, s.countedRole(), s.kind)
+	role, kind, needed := s.role, s.kind, shareMoney
+	if setback == rules.Decline {
+		needed = shareAttempts
+	}
+	if s.share&needed == 0 {
+		role = 0
+	}
+	if !s.isForKind {
+		kind = 0
+	}
+	return wants.ReadsSetback(setback, role, kind)
 }
 
 // setbackOf is like paymentOf, with the key of the refund or the report that is being counted.
@@ -17,24 +27,17 @@ func (w *workspace) setbackOf(s *countedSubject) *counters.Payment {
 	return p
 }
 
-// readSetbacks adds a subject's setbacks to the facts of its role and kind.
-func (w *workspace) readSetbacks(s *countedSubject, wants *rules.NeededFacts) (mayLackPayments bool) {
-	var read rules.Setbacks
+// readSetbacks reads those of a subject's setbacks that a rule needs.
+func (w *workspace) readSetbacks(store *counters.Store, s *countedSubject, into *rules.Setbacks) (mayLackPayments bool) {
 	for _, setback := range [...]rules.Setback{rules.Decline, rules.Fraud, rules.Refund} {
-		if !s.isRead(setback, wants) {
+		if !s.isRead(setback, &w.programs.neededFacts) {
 			continue
 		}
 		p := w.setbackOf(s)
 		if setback != rules.Refund || !w.isRefund { // only a refund can be among its own setbacks
 			p.Key = 0
 		}
-		mayLackPayments = w.checker.config.Dynamics.store.ReadSetbacks(p, setback, &read) || mayLackPayments
-	}
-	if wants.Kinds[s.kind] {
-		mergeSetbacks(&w.facts.ByKind[s.kind].Moves.Setbacks, &read)
-	}
-	if s.isForRole {
-		mergeSetbacks(&w.facts.ByRole[s.role].Moves.Setbacks, &read)
+		mayLackPayments = store.ReadSetbacks(p, setback, into) || mayLackPayments
 	}
 	return mayLackPayments
 }
@@ -53,7 +56,7 @@ func mergeSetbacks(merged, subject *rules.Setbacks) {
 func (w *workspace) addSetback(setback rules.Setback, wants *rules.NeededFacts) {
 	for i := range w.countedSubjects {
 		if s := &w.countedSubjects[i]; s.isRead(setback, wants) && !s.wasCounted && !w.isRepeatedSubject(i) {
-			w.checker.config.Dynamics.store.AddSetback(w.setbackOf(s), setback)
+			w.store.AddSetback(w.setbackOf(s), setback)
 		}
 	}
 }

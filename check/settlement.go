@@ -128,7 +128,7 @@ func (v *View) Settlement(kind risk.Kind, token risk.Token, listings []risk.List
 		return 0, 0
 	}
 	lookup := risk.TokenLookup{Kind: kind, Scope: listings[index].Listing.Item.Scope, Token: token}
-	w := &workspace{checker: &Checker{}, view: v, verdict: &risk.Verdict{}, now: now, subjects: []Subject{{kind, risk.RolePayee, []risk.TokenLookup{lookup}}}}
+	w := &workspace{checker: &Checker{}, view: v, verdict: &risk.Verdict{}, now: now, subjects: []Subject{{Kind: kind, Role: risk.RolePayee, Asked: []risk.TokenLookup{lookup}}}}
 	w.recordDelayingListings(&w.subjects[0], listings)
 	for w.phase = risk.PhasePre; w.phase < risk.Phases; w.phase++ {
 		first := len(w.inForce)

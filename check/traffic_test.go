@@ -23,6 +23,7 @@ const (
 	deviceAt
 	accountAt
 	merchantAt
+	nameAt
 )
 
 // skewed returns a number from 1 to most.
@@ -60,6 +61,9 @@ func (tr *traffic) reuseID() *Query {
 	if numberOf(&q.Subjects[accountAt]) != placeholder && rng.IntN(8) == 0 { // another card
 		q.Subjects[accountAt] = numberedSubject(risk.KindAccount, risk.RolePayer, tr.skewed(20_000))
 	}
+	if numberOf(&q.Subjects[accountAt]) == placeholder && rng.IntN(2) == 0 { // a late payer
+		q.Subjects[accountAt] = numberedSubject(risk.KindAccount, risk.RolePayer, tr.skewed(20_000))
+	}
 	if numberOf(&q.Subjects[merchantAt]) == placeholder { // one more identifier
 		q.Subjects[merchantAt] = numberedSubject(risk.KindMerchant, risk.RolePayee, tr.skewed(2000))
 	}
@@ -84,6 +88,8 @@ func (tr *traffic) newPayment() *Query {
 		q.Institution = "guest"
 	case 3:
 		q.Payment.Phase, q.Payment.IsRefund = risk.PhasePost, true
+	case 4:
+		q.Payment.TransactionID, q.DecisionID = "", fmt.Sprint("decision-", tr.count)
 	}
 	orPlaceholder := func(number int) int { return number * min(1, rng.IntN(15)) }
 	q.Subjects = []Subject{
@@ -91,8 +97,10 @@ func (tr *traffic) newPayment() *Query {
 		numberedSubject(risk.KindDevice, risk.RolePayer, orPlaceholder(1+payer/3)),
 		numberedSubject(risk.KindAccount, risk.RolePayer, orPlaceholder(payer)),
 		numberedSubject(risk.KindMerchant, risk.RolePayee, orPlaceholder(tr.skewed(2000))),
+		numberedSubject(risk.KindPerson, risk.RolePayer, 1+payer%5),
 	}
-	if !q.IsPast && !q.Payment.IsRefund {
+	q.Subjects[nameAt].IsName = true
+	if !q.IsPast && !q.Payment.IsRefund && q.Payment.TransactionID != "" {
 		tr.recent = append(tr.recent[max(0, len(tr.recent)-5):], q)
 	}
 	return q

@@ -147,7 +147,7 @@ func TestTwoNodesReadTheFactsOfOne(t *testing.T) {
 		p.check(q, node)
 		p.exchange()
 		if correction := Correction(tr.rng.IntN(60)); correction <= NotSuspicious && !q.Payment.IsRefund {
-			stored := &Query{Payment: q.Payment, Subjects: q.Subjects, Institution: q.Institution, Now: time.UnixMilli(tr.now)}
+			stored := &Query{Payment: q.Payment, Subjects: q.Subjects, Institution: q.Institution, DecisionID: q.DecisionID, Now: time.UnixMilli(tr.now)}
 			for _, c := range []*Checker{p.single, p.nodes[0], p.nodes[1]} { // both nodes may have an answer
 				c.Correct(stored, risk.Allow, correction)
 			}

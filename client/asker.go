@@ -37,7 +37,7 @@ import (
 // answers from those nodes.
 //
 // If a stream breaks or a check is hedged (see [Hedge]), the check may reach two nodes, or one node
-// twice. Each node that answers it adds the payment to its payment counters.
+// twice. It counts once, because a payment without a transaction id gets a random one.
 type Asker struct {
 	client *Client
 	cfg    AskerConfig
@@ -295,7 +295,7 @@ func (a *Asker) Check(ctx context.Context, q *Question) (*apiv1.CheckResponse, e
 	if err := q.Validate(); err != nil {
 		return nil, err
 	}
-	question := *q
+	question := q.withTransactionID()
 	question.MaxAge = cmp.Or(question.MaxAge, a.cfg.MaxAge)
 	pending := pendingCheck{asker: a, question: &question, began: a.timeSinceStart()}
 	answer, err := pending.run(ctx)

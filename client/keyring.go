@@ -25,6 +25,8 @@ type Keyring struct {
 	codes   *token.Codes // institution codes; nil if there are none
 	version uint64
 
+	// sendsMarks is set if the node accepts a subject that is marked as a name or a placeholder.
+	sendsMarks bool
 	// sendsAcquirer is set if the network supports product permits. Rules may then refer to a merchant's acquirer.
 	sendsAcquirer bool
 	// hasCardsWithoutLuhn is set if the network can list a [token.CardWithoutLuhn].
@@ -44,6 +46,7 @@ func NewKeyring(in *apiv1.KeyringResponse) (*Keyring, error) {
 	k.hasCardsWithoutLuhn = in.Protocol >= cardsWithoutLuhnProtocol
 	k.hasDuties = in.Protocol >= risk.FirstProtocolWithDuties
 	k.marksPastPayments = in.Protocol >= pastPaymentsProtocol
+	k.sendsMarks = in.AcceptsMarks
 	var keys []token.Key
 	for _, key := range in.Keys {
 		if len(key.Secret) != 32 {
@@ -186,6 +189,16 @@ func (k *Keyring) makeSubject(
 		out.Tokens[i] = t
 	}
 	return out, buffer
+}
+
+// marksOf returns what a node cannot tell from the tokens of a check's subject.
+func (k *Keyring) marksOf(s token.Subject) (isName, isPlaceholder bool) {
+	if !k.sendsMarks {
+		return false, false
+	}
+	// A node knows the tokens of the placeholders of other kinds; see [token.SubjectForLookup].
+	isUnknownToNode := (s.Kind == risk.KindWallet || s.Kind == risk.KindEmail) && token.WhyNonIdentifying(s) == token.Placeholder
+	return s.Weak(), isUnknownToNode || token.LacksID(s.Kind, s.Value) && token.WhyNonIdentifying(s) == token.Identifying
 }
 
 // newestEpochToken returns the token of one identifier under the newest epoch.

@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"maps"
 	"slices"
@@ -12,6 +13,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client/listfile"
@@ -248,12 +250,25 @@ func (q *Question) Request(k *Keyring, scratch []risk.TokenLookup) (*apiv1.Check
 		s := &q.subjects[i]
 		if k.sendsTokens(s) {
 			in.Subjects[i], scratch = k.makeSubject(s.role, s.subject, scratch)
+			in.Subjects[i].NameOnly, in.Subjects[i].Placeholder = k.marksOf(s.subject)
 		} else {
 			in.Subjects[i] = &apiv1.Subject{Kind: s.subject.Kind.String(), Role: s.role}
 		}
 		in.Subjects[i].Unread = s.invalidReason
 	}
 	return in, scratch
+}
+
+// withTransactionID gives a live payment without a transaction id a random one. So it counts once, even if the check
+// reaches two nodes.
+func (q *Question) withTransactionID() Question {
+	named, id := *q, q.Payment.GetTransactionId()
+	isMissing := id == "" || id == "-1" || token.IsMissingNumber(id)
+	if !q.IsPast && isMissing && countsAsPayment(&apiv1.CheckRequest{Payment: q.Payment, LookUp: q.IsLookUp}) {
+		named.Payment = proto.CloneOf(q.Payment)
+		named.Payment.TransactionId = "auto-" + rand.Text()
+	}
+	return named
 }
 
 // Check sends one check and returns the answer.
@@ -269,10 +284,11 @@ func (c *Client) Check(ctx context.Context, q *Question) (*apiv1.CheckResponse, 
 	if err != nil {
 		return nil, err
 	}
+	named := q.withTransactionID()
 	deadline := time.Now().Add(retryTimeout)
 	for wait := minRetryPause; ; wait = nextWait(wait) {
 		var answer *apiv1.CheckResponse
-		in, _ := q.Request(keys, nil)
+		in, _ := named.Request(keys, nil)
 		err := c.Ask(ctx, func(ctx context.Context, conn grpc.ClientConnInterface) (err error) {
 			answer, err = c.checkOnce(ctx, conn, q, in)
 			return err

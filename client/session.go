@@ -300,6 +300,9 @@ func (k *Keyring) appendSubject(
 	}
 	data = appendText(data, 5, s.invalidReason)
 	data = appendText(data, 6, k.acquirerToSend(s.role, s.subject))
+	isName, isPlaceholder := k.marksOf(s.subject)
+	data = appendNumber(data, 7, protowire.EncodeBool(isName))
+	data = appendNumber(data, 8, protowire.EncodeBool(isPlaceholder))
 	return closeField(data, subject), scratch
 }
 

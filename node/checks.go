@@ -156,7 +156,8 @@ func correctCounters(checker *check.Checker, d *apiv1.Decision, correction check
 // queryOfAnswer returns the check of a stored answer, and the advice with which it was counted.
 func queryOfAnswer(d *apiv1.Decision) (*check.Query, risk.Advice) {
 	c := stored.CheckOf(d, d)
-	q := &check.Query{Institution: d.Institution, Now: time.UnixMilli(d.AtMs)}
+	q := &check.Query{Institution: d.Institution, Now: time.UnixMilli(d.AtMs), DecisionID: d.Id}
+	q.IsPast = c.IsPast && c.TransactionID == "" // such a row is in no counter
 	q.Payment = risk.Payment{
 		TransactionID: d.Payment.GetTransactionId(), Time: c.TimeMs, Amount: c.Amount, Currency: c.Currency, Phase: c.Phase, Purpose: c.Purpose,
 	}

@@ -107,9 +107,9 @@ const velocityText = `
 Each [payment](counters.md#what-counts-as-a-payment) counts once. The counts that a rule sees do not include the payment being checked. The following also applies to counts:
 
 - A payment is counted at the node's time. Only a row from ` + "`check --file`" + ` is counted at its own time, and never later than the current time.
-- A placeholder counts neither as a subject nor as a counterparty. An IP address is counted by its /32 or /64, and a domain by its last ten labels.
-- A payer's counts and totals are the maximum across their identifiers, including the device but not the IP address. Their habit comes from a device only if nothing else identifies them.
-- A payee's counterparties are its payers, and a payer's counterparties are their payees. For a subject without a role, such as a device or an IP address, the counterparties are the payers: ` + "`device.parties_1h`" + ` is the number of payers who used the device in the last hour.
+- A name or a placeholder counts neither as a subject nor as a counterparty. An IP address is counted by its /32 or /64, and a domain by its last ten labels.
+- A party's counts and totals are the maximum across the identifiers that belong to it alone. A device, IP address, domain, URL, mini program or agent is shared, and so is a payer's terminal or store. A shared identifier stands for its party only if the check has nothing better, and an IP address never stands for the payer. A payer's device always counts for the payer's count_… and declined_count_….
+- A payee's counterparties are its payers, and a payer's counterparties are their payees. For a subject without a role, and for a payer's shared identifier, the counterparties are the payers: ` + "`device.parties_1h`" + ` is the number of payers who used the device in the last hour.
 - To recognize repeated checks, a node keeps recent payments in a deduplication table. The [setting](settings.md) ` + "`dynamics.payments`" + ` controls its size. A payment takes one entry per counted subject: two if rules count both payer and payee. When the table is full, the node evicts the oldest payments. If an evicted payment is checked again, it counts twice.
 `
 

@@ -14,7 +14,7 @@ import (
 // OwnTokens returns a subject with only the tokens that stand for itself. A check also has those of its ranges,
 // parent domains and the like, which other subjects share.
 func OwnTokens(s *apiv1.Subject) *apiv1.Subject {
-	own := &apiv1.Subject{Kind: s.Kind, Role: s.Role}
+	own := &apiv1.Subject{Kind: s.Kind, Role: s.Role, NameOnly: s.NameOnly, Placeholder: s.Placeholder}
 	hasScopes := s.Kind == risk.KindIP.String() || s.Kind == risk.KindDomain.String()
 	for _, t := range s.Tokens { // the narrowest comes first
 		isOfSameKey := func(other *apiv1.AskedToken) bool { return other.Epoch == t.Epoch }
@@ -75,9 +75,7 @@ func asParty(s *apiv1.Subject) *apiv1.Subject {
 	if s == nil {
 		return nil
 	}
-	own := OwnTokens(s)
-	own.Role = ""
-	return own
+	return &apiv1.Subject{Kind: s.Kind, Tokens: OwnTokens(s).Tokens}
 }
 
 // DeviceOf returns the payer's device, or nil.
@@ -94,7 +92,7 @@ func hasRole(s *apiv1.Subject, role risk.Role) bool { return s.Role == role.Stri
 
 func first(d *apiv1.Decision, isWanted func(*apiv1.Subject) bool) *apiv1.Subject {
 	for _, s := range d.Subjects {
-		if len(s.Tokens) > 0 && isWanted(s) {
+		if len(s.Tokens) > 0 && !s.Placeholder && isWanted(s) {
 			return asParty(s)
 		}
 	}

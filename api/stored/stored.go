@@ -130,7 +130,8 @@ func TransactionID(d *apiv1.Decision) string {
 	return ""
 }
 
-// PartiesOf converts subjects. It skips the tokens of ranges and parent domains, which others share.
+// PartiesOf converts subjects. It skips those that are no party, and the tokens of ranges and parent domains, which
+// others share.
 func PartiesOf(subjects []*apiv1.Subject) payment.Parties {
 	return appendParties(make(payment.Parties, 0, len(subjects)), subjects)
 }
@@ -139,6 +140,9 @@ func appendParties(parties payment.Parties, subjects []*apiv1.Subject) payment.P
 	for _, s := range subjects {
 		kind := parse(s.Kind, risk.ParseKind)
 		role := payment.RoleOf(parse(s.Role, risk.ParseRole), kind)
+		if !payment.IsParty(role, s.NameOnly, s.Placeholder) {
+			continue
+		}
 		hasScopes := kind == risk.KindIP || kind == risk.KindDomain
 		start := len(parties)
 		for _, t := range s.Tokens { // the narrowest comes first

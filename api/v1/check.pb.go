@@ -361,8 +361,10 @@ func (x *IdentityCheckResponse) GetExpiresAtMs() int64 {
 // Payment contains the details of a payment. All fields are optional. The currency, channel, scene
 // and countries are case-insensitive.
 type Payment struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	TransactionId string                 `protobuf:"bytes,1,opt,name=transaction_id,json=transactionId,proto3" json:"transaction_id,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Names the payment. Send the same id with a retry, a second phase, or a copy for another node.
+	// Each check without an id is a new payment.
+	TransactionId string `protobuf:"bytes,1,opt,name=transaction_id,json=transactionId,proto3" json:"transaction_id,omitempty"`
 	// When the payment was made, in milliseconds since the Unix epoch. A time before September 2001
 	// (which suggests seconds) or more than a day in the future is an error. If omitted, it defaults
 	// to the node's clock in the pre and in phases, and is unknown in the post phase.
@@ -550,7 +552,15 @@ type Subject struct {
 	Unread string `protobuf:"bytes,5,opt,name=unread,proto3" json:"unread,omitempty"`
 	// If you send a merchant as tokens, its acquirer's code: the part of the identifier before the
 	// slash. Rules use it to determine which products the acquirer may offer. From protocol 7 on.
-	Acquirer      string `protobuf:"bytes,6,opt,name=acquirer,proto3" json:"acquirer,omitempty"`
+	Acquirer string `protobuf:"bytes,6,opt,name=acquirer,proto3" json:"acquirer,omitempty"`
+	// The tokens are those of a name, which strangers share. A name is looked up, but has no counters.
+	// The node sets this field for a raw value, and stores it with the decision. If you send tokens, set
+	// it yourself, provided that the keyring has accepts_marks.
+	NameOnly bool `protobuf:"varint,7,opt,name=name_only,json=nameOnly,proto3" json:"name_only,omitempty"`
+	// The tokens are those of a missing id, such as wechatpay:APPID.null. Counters, trials and reports
+	// treat the subject as left out. The field is set like name_only, but the node also recognizes the
+	// tokens of common placeholders.
+	Placeholder   bool `protobuf:"varint,8,opt,name=placeholder,proto3" json:"placeholder,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -625,6 +635,20 @@ func (x *Subject) GetAcquirer() string {
 		return x.Acquirer
 	}
 	return ""
+}
+
+func (x *Subject) GetNameOnly() bool {
+	if x != nil {
+		return x.NameOnly
+	}
+	return false
+}
+
+func (x *Subject) GetPlaceholder() bool {
+	if x != nil {
+		return x.Placeholder
+	}
+	return false
 }
 
 // AskedToken is one token to look up.
@@ -721,7 +745,8 @@ type CheckRequest struct {
 	NoSubjects bool `protobuf:"varint,7,opt,name=no_subjects,json=noSubjects,proto3" json:"no_subjects,omitempty"`
 	// Marks the payment as a row from a file of past payments. Velocity counters use payment.time as
 	// its timestamp, or the current time if that is earlier. All other checks are counted at the
-	// node's time. From protocol 9 on.
+	// node's time. A row without a transaction id changes no counter, but later rows of the same
+	// stream or batch see it. From protocol 9 on.
 	Past bool `protobuf:"varint,8,opt,name=past,proto3" json:"past,omitempty"`
 	// Up to 64 facts for the institution's own rules, by name. Each value is an integer, a word (enum
 	// value) or a boolean, and may also be sent as a string. A missing, unreadable or undeclared fact
@@ -2287,14 +2312,16 @@ const file_risknet_v1_check_proto_rawDesc = "" +
 	" \x01(\tR\x05phase\x12\x18\n" +
 	"\apurpose\x18\v \x01(\tR\apurpose\x12%\n" +
 	"\x0eamount_decimal\x18\f \x01(\tR\ramountDecimal\x12\x16\n" +
-	"\x06refund\x18\r \x01(\bR\x06refund\"\xab\x01\n" +
+	"\x06refund\x18\r \x01(\bR\x06refund\"\xea\x01\n" +
 	"\aSubject\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x12\n" +
 	"\x04role\x18\x02 \x01(\tR\x04role\x12\x14\n" +
 	"\x05value\x18\x03 \x01(\tR\x05value\x12.\n" +
 	"\x06tokens\x18\x04 \x03(\v2\x16.risknet.v1.AskedTokenR\x06tokens\x12\x16\n" +
 	"\x06unread\x18\x05 \x01(\tR\x06unread\x12\x1a\n" +
-	"\bacquirer\x18\x06 \x01(\tR\bacquirer\"u\n" +
+	"\bacquirer\x18\x06 \x01(\tR\bacquirer\x12\x1b\n" +
+	"\tname_only\x18\a \x01(\bR\bnameOnly\x12 \n" +
+	"\vplaceholder\x18\b \x01(\bR\vplaceholder\"u\n" +
 	"\n" +
 	"AskedToken\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12'\n" +

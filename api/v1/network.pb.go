@@ -4333,6 +4333,8 @@ type KeyringResponse struct {
 	ScopesVersion uint64   `protobuf:"varint,3,opt,name=scopes_version,json=scopesVersion,proto3" json:"scopes_version,omitempty"`
 	// The protocol in force: from 3 on listings are made under the normal forms of today.
 	Protocol uint32 `protobuf:"varint,4,opt,name=protocol,proto3" json:"protocol,omitempty"`
+	// The node accepts name_only and placeholder in a subject. Nodes up to v0.9.0 refuse them.
+	AcceptsMarks bool `protobuf:"varint,5,opt,name=accepts_marks,json=acceptsMarks,proto3" json:"accepts_marks,omitempty"`
 	// Left out while there are none. A change of them changes scopes_version too.
 	InstitutionCodes *InstitutionCodes `protobuf:"bytes,40,opt,name=institution_codes,json=institutionCodes,proto3" json:"institution_codes,omitempty"`
 	unknownFields    protoimpl.UnknownFields
@@ -4395,6 +4397,13 @@ func (x *KeyringResponse) GetProtocol() uint32 {
 		return x.Protocol
 	}
 	return 0
+}
+
+func (x *KeyringResponse) GetAcceptsMarks() bool {
+	if x != nil {
+		return x.AcceptsMarks
+	}
+	return false
 }
 
 func (x *KeyringResponse) GetInstitutionCodes() *InstitutionCodes {
@@ -7217,12 +7226,13 @@ const file_risknet_v1_network_proto_rawDesc = "" +
 	"\vended_at_ms\x18\n" +
 	" \x01(\x03R\tendedAtMs\x12\x16\n" +
 	"\x06active\x18\v \x01(\bR\x06active\"\x10\n" +
-	"\x0eKeyringRequest\"\xf4\x01\n" +
+	"\x0eKeyringRequest\"\x99\x02\n" +
 	"\x0fKeyringResponse\x12(\n" +
 	"\x04keys\x18\x01 \x03(\v2\x14.risknet.v1.TokenKeyR\x04keys\x12)\n" +
 	"\x06scopes\x18\x02 \x03(\v2\x11.risknet.v1.ScopeR\x06scopes\x12%\n" +
 	"\x0escopes_version\x18\x03 \x01(\x04R\rscopesVersion\x12\x1a\n" +
-	"\bprotocol\x18\x04 \x01(\rR\bprotocol\x12I\n" +
+	"\bprotocol\x18\x04 \x01(\rR\bprotocol\x12#\n" +
+	"\raccepts_marks\x18\x05 \x01(\bR\facceptsMarks\x12I\n" +
 	"\x11institution_codes\x18( \x01(\v2\x1c.risknet.v1.InstitutionCodesR\x10institutionCodes\"8\n" +
 	"\bTokenKey\x12\x14\n" +
 	"\x05epoch\x18\x01 \x01(\rR\x05epoch\x12\x16\n" +

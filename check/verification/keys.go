@@ -17,6 +17,8 @@ type Subject struct {
 	Kind  risk.Kind
 	Role  risk.Role
 	Asked []risk.TokenLookup
+
+	IsName, IsPlaceholder bool
 }
 
 func (s *Subject) isPayer() bool  { return s.Role == risk.RolePayer && payment.IdentifiesPayer(s.Kind) }

@@ -227,7 +227,7 @@ func (c *payerCollector) payerOf(row *client.Row) (payer payment.Parties) {
 	for _, i := range c.payers {
 		field, text := c.cells.columns[i].Field, row.Cells[i]
 		isSpareDevice := listfile.SubjectFields[field].Kind == risk.KindDevice && payer.Payer().Kind == risk.KindCard
-		if text != "" && !isSpareDevice && !listfile.IsPayerPlaceholder(field, text) {
+		if text != "" && !isSpareDevice && !listfile.IsPayerPlaceholder(field, text) && !isNoPayer(field, text) {
 			payer = append(payer, c.hash(listfile.SubjectFields[field], text)...)
 		}
 	}
@@ -240,11 +240,17 @@ func (c *payerCollector) payerOf(row *client.Row) (payer payment.Parties) {
 func (c *payerCollector) aliasOf(row *client.Row) payment.Parties {
 	for _, i := range c.payers {
 		field, text := c.cells.columns[i].Field, row.Cells[i]
-		if listfile.TellsPayersApart(text) && (listfile.IsMasked(text) || !listfile.IsPayerPlaceholder(field, text)) {
+		if listfile.TellsPayersApart(text) && !isNoPayer(field, text) && (listfile.IsMasked(text) || !listfile.IsPayerPlaceholder(field, text)) {
 			return payers.Alias(listfile.SubjectFields[field].Kind, text)
 		}
 	}
 	return nil
+}
+
+// isNoPayer reports whether a payer's cell is a name, or lacks its id.
+func isNoPayer(field, text string) bool {
+	kind := listfile.SubjectFields[field].Kind
+	return token.IsRawName(kind, text) || token.LacksID(kind, text)
 }
 
 // hash returns nothing for an invalid identifier.

@@ -33,6 +33,7 @@ func (f *FraudFinder) newFraudRow(columns []client.Column, row client.Row, numbe
 			continue
 		}
 		hashed := f.hashField(field, subject)
+		hashed.NameOnly, hashed.Placeholder = subject.Weak(), token.LacksID(subject.Kind, subject.Value)
 		all = append(all, hashed)
 		if slices.Contains(f.Subjects, column.Field) {
 			reported = append(reported, hashed)

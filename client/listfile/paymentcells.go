@@ -88,7 +88,7 @@ func IsPayerPlaceholder(field, text string) bool {
 	if mailbox, _, hasDomain := strings.Cut(text, "@"); hasDomain && IsMasked(mailbox) {
 		return false
 	}
-	return IsEmptyHash(text) || subject.Kind != risk.KindDevice && IsPlaceholderOfKind(subject.Kind, text)
+	return token.IsEmptyHash(text) || subject.Kind != risk.KindDevice && IsPlaceholderOfKind(subject.Kind, text)
 }
 
 // ParseRefundMark reads the cell that says whether a row is a refund.

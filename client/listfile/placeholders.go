@@ -1,12 +1,6 @@
 package listfile
 
 import (
-	"crypto/md5"
-	"crypto/sha1"
-	"crypto/sha256"
-	"crypto/sha512"
-	"encoding/base64"
-	"encoding/hex"
 	"strings"
 
 	"github.com/risknet/risknet/risk"
@@ -59,7 +53,7 @@ func TellsPayersApart(text string) bool {
 			digits++
 		}
 	}
-	return digits >= minDigits && !IsPlaceholder(text) && !IsEmptyHash(text)
+	return digits >= minDigits && !IsPlaceholder(text) && !token.IsEmptyHash(text)
 }
 
 // withoutInstitution removes a prefix such as 0102/. It leaves a hash in base64 whole, which may end in /0.
@@ -69,36 +63,4 @@ func withoutInstitution(text string) string {
 		return number
 	}
 	return text
-}
-
-// hashPrefixLength is how much of a hash is compared, because exports often shorten their hashes.
-const hashPrefixLength = 16
-
-// emptyHashes holds the prefixes of the unsalted hashes of an empty cell, in hex and in base64.
-var emptyHashes = func() map[string]bool {
-	emptySM3, _ := hex.DecodeString("1ab21d8355cfa17f8e61194831e81a8f") // the standard library has no SM3
-	sums := [][]byte{emptySM3}
-	for _, text := range []string{"", " ", "null", "NULL", "None", "nan", "NaN", "NA", "N/A", `\N`, "undefined"} {
-		cell := []byte(text)
-		a, b, c, d := md5.Sum(cell), sha1.Sum(cell), sha256.Sum256(cell), sha512.Sum512(cell)
-		sums = append(sums, a[:], b[:], c[:], d[:])
-	}
-	prefixes := map[string]bool{}
-	for _, sum := range sums {
-		digits := hex.EncodeToString(sum)
-		for _, text := range []string{digits, strings.ToUpper(digits), base64.StdEncoding.EncodeToString(sum), base64.URLEncoding.EncodeToString(sum)} {
-			prefixes[text[:hashPrefixLength]] = true
-		}
-	}
-	return prefixes
-}()
-
-// IsEmptyHash reports whether an identifier, or its part after an institution's code, is the hash of an empty cell.
-func IsEmptyHash(text string) bool {
-	return hasEmptyHashPrefix(text) || hasEmptyHashPrefix(text[strings.LastIndexByte(text, '/')+1:])
-}
-
-func hasEmptyHashPrefix(text string) bool {
-	text = strings.TrimPrefix(strings.TrimPrefix(text, `\x`), "0x") // as databases print bytes
-	return len(text) >= hashPrefixLength && emptyHashes[text[:hashPrefixLength]]
 }

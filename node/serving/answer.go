@@ -57,6 +57,7 @@ func (s *Service) answer(ctx context.Context, scratch *checkScratch, request []b
 	if err := s.keys.Err(); err != nil {
 		return rpcerror.From(err, problem.NotNow)
 	}
+	s.assignDecisionID(scratch, response)
 	for {
 		keys := s.keys.Current()
 		if err := s.fillQuery(scratch, keys); err != nil {
@@ -151,6 +152,7 @@ func (s *Service) fillQuery(scratch *checkScratch, keys *KeyState) error {
 			tokens = nil
 		}
 		q.Subjects = append(q.Subjects, check.Subject{Kind: subject.kind, Role: subject.role, Asked: tokens})
+		keys.mark(&q.Subjects[i], subject)
 	}
 	s.notePayeeMissing(q, decoded, keys)
 	return s.handleNoSubjects(q, &unread, decoded.noSubjects)

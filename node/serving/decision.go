@@ -26,6 +26,15 @@ func (c *ResponseCodes) codeFor(advice risk.Advice, unenforced bool) string {
 	return ""
 }
 
+// assignDecisionID gives the query the id of its answer, if the answer will be stored.
+func (s *Service) assignDecisionID(scratch *checkScratch, response *reply) {
+	scratch.query.DecisionID = ""
+	if s.config.Decisions != nil && scratch.isServedCaller {
+		s.config.Decisions.AssignID(&scratch.recorderState, &response.message, &response.id)
+		scratch.query.DecisionID = response.message.DecisionId
+	}
+}
+
 // recordDecision completes an answer and stores it. Answers to other institutions are not stored,
 // because those institutions store them at their own nodes.
 func (s *Service) recordDecision(scratch *checkScratch, verdict *risk.Verdict, response *reply) {
@@ -36,7 +45,7 @@ func (s *Service) recordDecision(scratch *checkScratch, verdict *risk.Verdict, r
 	if s.config.Decisions == nil || !scratch.isServedCaller {
 		return
 	}
-	s.config.Decisions.AssignID(&scratch.recorderState, message, &response.id)
+	message.DecisionId = scratch.query.DecisionID
 	s.config.Decisions.Record(&scratch.recorderState, &scratch.caller, &scratch.query, message, advice == risk.Allow && !isStepUpWaived(verdict))
 	if !s.config.Decisions.IsEnabled() {
 		message.DecisionId = "" // nobody could look it up

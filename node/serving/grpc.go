@@ -100,6 +100,7 @@ func (s *Service) Batch(ctx context.Context, request []byte, caller identity.Ide
 	started := s.shedder.clock()
 	scratch := s.takeScratch(caller)
 	defer s.releaseScratch(scratch)
+	scratch.query.File = &scratch.batchRows
 	if count, err = s.answerBatch(ctx, scratch, request, nil, response); err == nil {
 		s.metrics.observeLatency(time.Duration(s.shedder.clock()-started), count)
 	}

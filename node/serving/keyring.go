@@ -15,7 +15,7 @@ import (
 // or by which payments are counted. isOwn is true if the client belongs to the institution that runs this node.
 func (k *Keys) Keyring(st *store.Store, isOwn bool) (*apiv1.KeyringResponse, error) {
 	state := k.Current()
-	keyring := &apiv1.KeyringResponse{ScopesVersion: state.ScopesVersion}
+	keyring := &apiv1.KeyringResponse{ScopesVersion: state.ScopesVersion, AcceptsMarks: true}
 	for _, key := range state.keys {
 		keyring.Keys = append(keyring.Keys, &apiv1.TokenKey{Epoch: uint32(key.Epoch), Secret: key.Secret[:]})
 	}

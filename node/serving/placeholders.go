@@ -28,18 +28,32 @@ func (k *Keys) NonIdentifyingNote(q *check.Query, subject int, lookup *risk.Toke
 	return nonIdentifyingValueNote(subject, reason), true
 }
 
-// IsPlaceholder reports whether a subject of q is a placeholder or a private address.
+// IsPlaceholder reports whether a subject of q has the token of a common placeholder.
 func (k *Keys) IsPlaceholder(q *check.Query, subject int) bool {
-	requested := &requestSubject{kind: q.Subjects[subject].Kind}
-	if scratch, ok := q.Origin.(*checkScratch); ok && subject < len(scratch.decoded.subjects) {
-		// The tokens reveal the common placeholders. Normalising the value finds the others, but may allocate.
-		sent := &scratch.decoded.subjects[subject]
-		mayBeMissing := sent.kind == risk.KindIP || !token.HasPlausibleNumber(sent.value) && token.MayBePlaceholder(sent.value)
-		if mayBeMissing && !sent.unreadable {
-			requested.value = sent.value
+	return k.Current().hasPlaceholderToken(q.Subjects[subject].Kind, q.Subjects[subject].Asked)
+}
+
+// mark decides whether a subject is a name or a placeholder. The marks are stored with the decision, because its
+// tokens do not reveal them.
+func (k *KeyState) mark(s *check.Subject, sent *requestSubject) {
+	s.IsName = sent.isName
+	s.IsPlaceholder = sent.isPlaceholder || k.hasPlaceholderToken(s.Kind, s.Asked)
+	if s.IsPlaceholder || !sent.isRaw() || len(s.Asked) == 0 {
+		return
+	}
+	s.IsName = s.IsName || token.IsRawName(s.Kind, sent.value)
+	// Normalising finds the rarer placeholders, but may allocate.
+	mayBeMissing := !token.HasPlausibleNumber(sent.value) && token.MayBePlaceholder(sent.value)
+	s.IsPlaceholder = token.LacksID(s.Kind, sent.value) || mayBeMissing && k.isValueMissing(sent, nil)
+}
+
+func (k *KeyState) hasPlaceholderToken(kind risk.Kind, tokens []risk.TokenLookup) bool {
+	for i := range tokens {
+		if lookup := &tokens[i]; lookup.Kind == kind && k.nonIdentifyingTokens.isValueMissing(lookup) {
+			return true
 		}
 	}
-	return k.Current().isValueMissing(requested, q.Subjects[subject].Asked)
+	return false
 }
 
 // nonIdentifyingValueNote explains that members' listings are ignored for a non-identifying value.
@@ -114,12 +128,9 @@ func (s *Service) notePayeeMissing(q *check.Query, decoded *decodedRequest, keys
 // isValueMissing reports whether a subject's value is a placeholder or a private address. tokens
 // holds the subject's tokens.
 func (k *KeyState) isValueMissing(subject *requestSubject, tokens []risk.TokenLookup) bool {
-	for i := range tokens {
-		if lookup := &tokens[i]; lookup.Kind == subject.kind && k.nonIdentifyingTokens.isValueMissing(lookup) {
-			return true
-		}
-	}
 	switch {
+	case k.hasPlaceholderToken(subject.kind, tokens):
+		return true
 	case subject.value == "":
 		return false
 	case subject.kind == risk.KindIP:

@@ -45,13 +45,14 @@ type requestContent struct {
 // the caller sent tokens (keyed hashes) instead, they are requestContent.tokens[tokenStart:tokenEnd].
 // If unreadable is true, the caller could not parse the identifier, and value holds the explanation.
 type requestSubject struct {
-	kind                 risk.Kind
-	role                 risk.Role
-	unreadable           bool
-	value                string
-	acquirer             string // code of the acquirer, if a merchant was sent as tokens
-	tokenStart, tokenEnd int
-	rawIndex             int // in checkScratch.identifiers
+	kind                  risk.Kind
+	role                  risk.Role
+	unreadable            bool
+	isName, isPlaceholder bool // as the caller has marked it
+	value                 string
+	acquirer              string // code of the acquirer, if a merchant was sent as tokens
+	tokenStart, tokenEnd  int
+	rawIndex              int // in checkScratch.identifiers
 }
 
 // maxUnreadableReasonBytes is the maximum length of the field "unread", in which a caller explains why it
@@ -214,6 +215,10 @@ func (q *decodedRequest) readSubject(data []byte) error {
 			unreadReason = fields.text()
 		case 6:
 			subject.acquirer = fields.text()
+		case 7:
+			subject.isName = fields.varint() != 0
+		case 8:
+			subject.isPlaceholder = fields.varint() != 0
 		default:
 			fields.failUnknownField()
 		}

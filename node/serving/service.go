@@ -70,7 +70,8 @@ type checkScratch struct {
 	usage          *AnswerUsage // result of Config.StageOf; nil if usageErr is set
 	usageErr       error
 	// stream is nil for a unary call. Before a check blocks, it must flush the stream's responses.
-	stream *streamHandler
+	stream    *streamHandler
+	batchRows check.FileRows // of a batch that is not part of a stream
 
 	isAdvisoryOnly  bool // of usage, read once for each check
 	decoded         decodedRequest
@@ -140,6 +141,6 @@ func (s *Service) releaseScratch(scratch *checkScratch) {
 		s.config.Decisions.End(&scratch.recorderState)
 	}
 	scratch.query.Now = time.Time{} // Redis commands use the same pool and do not set Now
-	scratch.stream = nil
+	scratch.stream, scratch.query.File, scratch.batchRows = nil, nil, check.FileRows{}
 	s.scratch.Put(scratch)
 }

@@ -6,6 +6,7 @@ import (
 	"io"
 	"time"
 
+	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/node/base/wire"
 )
@@ -31,6 +32,7 @@ type streamHandler struct {
 	queue     *streamQueue
 	caller    identity.Identity
 	shortener *answerShortener
+	file      check.FileRows // a client sends a file over one stream
 
 	lastCheckCount int              // checks in the last message that was answered
 	response       wire.RawResponse // the response that is being built
@@ -69,7 +71,7 @@ func (h *streamHandler) answerBurst(ctx context.Context, m *queuedMessage) (err 
 	started, answeredMessages, checks := s.shedder.clock(), 0, 0
 	scratch := s.takeScratch(h.caller)
 	defer s.releaseScratch(scratch)
-	scratch.stream = h
+	scratch.stream, scratch.query.File = h, &h.file
 	for {
 		// This message has not been decoded yet, so use the previous message's number of checks as
 		// an estimate.

@@ -19,14 +19,13 @@ func Group[S any](checks []*Check[S]) []*Payment[S] {
 // check in phase post. Those can have outcomes too. Payments that are known only from a finding come last.
 func GroupAll[S any](checks []*Check[S]) (payments []*Payment[S]) {
 	slices.SortStableFunc(checks, func(a, b *Check[S]) int { return cmp.Compare(a.groupingOrder(), b.groupingOrder()) })
-	orders := map[orderKey]*order[S]{}
+	orders := map[string]*order[S]{}
 	for _, c := range checks {
-		key, hasKey := keyOf(c)
-		o := orders[key]
+		o := orders[c.TransactionID]
 		if o == nil {
 			o = &order[S]{}
-			if hasKey {
-				orders[key] = o
+			if c.TransactionID != "" { // a check without an id is a payment of its own
+				orders[c.TransactionID] = o
 			}
 		}
 		if started := o.add(c); started != nil {
@@ -39,40 +38,11 @@ func GroupAll[S any](checks []*Check[S]) (payments []*Payment[S]) {
 	return payments
 }
 
-// orderKey is the transaction id, or else the other fields.
-type orderKey struct {
-	transactionID, currency string
-	payer, payee            uint64
-	amount                  int64
-}
-
-// keyOf returns false if no other check can be about the same payment.
-func keyOf[S any](c *Check[S]) (orderKey, bool) {
-	if c.TransactionID != "" {
-		return orderKey{transactionID: c.TransactionID}, true
-	}
-	hasPayerRole := func(id Identifier) bool { return id.Role == risk.RolePayer }
-	payer := cmp.Or(c.Parties.lowest(Identifier.isPayer), c.Parties.lowest(hasPayerRole))
-	payee := c.Parties.Payee()
-	if !c.IsPayment() || payer.Kind == 0 || payee.Kind == 0 || c.Amount == 0 {
-		return orderKey{}, false
-	}
-	return orderKey{currency: c.Currency, payer: payer.Hash, payee: payee.Hash, amount: c.Amount}, true
-}
-
-// HashWithoutID takes the place of a missing transaction id: it is equal for all checks that can be
-// about one payment. ok is false if no other check can be.
-func (c *Check[S]) HashWithoutID() (hash uint64, ok bool) {
-	const multiplier = 0x9e3779b97f4a7c15
-	key, ok := keyOf(c)
-	return (key.payer*multiplier+key.payee)*multiplier + uint64(key.amount), ok
-}
-
 // maxCompared keeps grouping linear if many terminals use one transaction id. Beyond the newest
 // payments with its id, a check is compared only with payments that have exactly its parties.
 const maxCompared = 64
 
-// order holds the payments with one key.
+// order holds the payments with one transaction id.
 type order[S any] struct {
 	recent []*Payment[S]
 	older  map[uint64][]*Payment[S] // by the fingerprint of their parties
@@ -136,15 +106,9 @@ func rank(preferences ...bool) int {
 	return score
 }
 
-// fit scores how well a check with the payment's key fits it. Zero means that it does not.
+// fit scores how well a check with the payment's id fits it. Zero means that it does not.
 func (p *Payment[S]) fit(c *Check[S]) int {
 	first := p.First()
-	if c.TransactionID == "" {
-		if distance(c.PaidAtMs(), first.PaidAtMs()) > minuteMillis {
-			return 0
-		}
-		return rank()
-	}
 	if p.Parties.Differ(c.Parties) {
 		return 0
 	}
@@ -155,6 +119,9 @@ func (p *Payment[S]) fit(c *Check[S]) int {
 		isRepeat := p.IsCounted() && c.Currency == first.Currency && isNear && (hasAmount || p.isFirstIn(c))
 		if isRepeat && !p.endedBefore(c) {
 			return rank(hasAmount)
+		}
+		if isRepeat && p.isNotifiedAgain(c) {
+			return rank()
 		}
 	case c.Currency != "" && first.Currency != "" && c.Currency != first.Currency:
 	case c.IsOnlyFinding && !isNear:
@@ -168,6 +135,12 @@ func (p *Payment[S]) fit(c *Check[S]) int {
 }
 
 func (p *Payment[S]) isFirstIn(c *Check[S]) bool { return c.Phase == risk.PhaseIn && !p.hasIn }
+
+// isNotifiedAgain reports whether c repeats the in of an approved payment that also had a pre. A wallet sends that
+// notification until it is acknowledged.
+func (p *Payment[S]) isNotifiedAgain(c *Check[S]) bool {
+	return p.hasPre && p.hasIn && c.Phase == risk.PhaseIn && c.Amount == p.secondAmount && p.endedBefore(c)
+}
 
 func (p *Payment[S]) sharesOutcome(c *Check[S]) bool { return slices.ContainsFunc(p.Outcomes, c.has) }
 
@@ -199,7 +172,7 @@ func (p *Payment[S]) endedBefore(c *Check[S]) bool {
 }
 
 func (p *Payment[S]) add(c *Check[S]) {
-	if isReview := c.IsPast && p.isLive; c.IsPayment() && !isReview {
+	if isReview := c.IsPast && p.isLive || p.isNotifiedAgain(c); c.IsPayment() && !isReview {
 		p.Checks = append(p.Checks, c)
 		p.applyAdvice(c)
 	} else {
@@ -241,6 +214,7 @@ func (p *Payment[S]) applyAdvice(c *Check[S]) {
 		p.Amount = c.Amount
 	}
 	p.hasIn = p.hasIn || c.Phase == risk.PhaseIn
+	p.hasPre = p.hasPre || c.Phase != risk.PhaseIn
 }
 
 // dropCopiedAuthorizations corrects the records of nodes up to v0.5.0, which stored the result of a

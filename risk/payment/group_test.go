@@ -147,7 +147,7 @@ func TestChecksFoldIntoPayments(t *testing.T) {
 		"post 600, pre 600 onboarding, pre id=":                       "",
 		"pre 600, post 100 refund, post 100 refund, post 50 refund":   "450",
 		"pre 600, approved, pre 600, declined, post 600 refund":       "0 approved, 600 declined",
-		"pre 600 id= card=1 merchant=1, in 600 id= card=1 merchant=1": "600",
+		"pre 600 id= card=1 merchant=1, in 600 id= card=1 merchant=1": "600, 600",
 		"pre 600 id= card=1, in 600 id= card=1":                       "600, 600",
 	})
 }

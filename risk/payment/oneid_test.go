@@ -107,19 +107,22 @@ func TestRepeatEndsWithAnApprovalOrAfterADay(t *testing.T) {
 	})
 }
 
-func TestChecksWithoutAnIDRepeatOnlyWithinAMinute(t *testing.T) {
+func TestEachCheckWithoutAnIDIsAPayment(t *testing.T) {
 	const order = "pre 600 id= card=1 merchant=1"
 	expectGroups(t, map[string]string{
-		order + ", ms 60000, " + order:                       "1 2",
-		order + ", ms 60001, " + order:                       "1 | 2",
-		order + ", approved, " + order:                       "1 2",
-		order + ", " + order + " currency=USD":               "1 | 2",
-		order + ", " + order + " 700":                        "1 | 2",
-		order + ", post 600 id= card=1 merchant=1":           "1 | 2",
-		order + ", pre 600 id= card=2 merchant=1":            "1 | 2",
-		order + ", pre 600 id= card=1 merchant=2":            "1 | 2",
-		"pre 600 id= merchant=1, pre 600 id= merchant=1":     "1 | 2",
-		"in id= card=1 merchant=1, in id= card=1 merchant=1": "1 | 2",
+		order + ", " + order:                       "1 | 2",
+		order + ", in 600 id= card=1 merchant=1":   "1 | 2",
+		order + ", post 600 id= card=1 merchant=1": "1 | 2",
+	})
+}
+
+func TestRepeatedNotificationIsNoPayment(t *testing.T) {
+	expectGroups(t, map[string]string{
+		"pre 600, in 600, approved, in 600":          "1 2 3",
+		"pre 700, in 650, approved, in 650":          "1 2 3",
+		"pre 700, in 650, approved, in 700":          "1 2 | 3",
+		"in 600, approved, in 600":                   "1 | 2",
+		"pre 600, in 600, approved, pre 500, in 600": "1 2 | 3 4",
 	})
 }
 

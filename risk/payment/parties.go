@@ -32,13 +32,6 @@ func RoleOf(stated risk.Role, kind risk.Kind) risk.Role {
 	return risk.RoleOther
 }
 
-const payerKinds = 1<<risk.KindMerchant | 1<<risk.KindPerson | 1<<risk.KindCompany | 1<<risk.KindAccount |
-	1<<risk.KindCard | 1<<risk.KindPhone | 1<<risk.KindEmail | 1<<risk.KindWallet
-
-// IdentifiesPayer reports whether an identifier of this kind belongs to one payer. Other kinds can be
-// shared, or change between the payments of one person.
-func IdentifiesPayer(kind risk.Kind) bool { return payerKinds>>kind&1 == 1 }
-
 // isStable reports whether the identifier stays the same during a payment.
 func (id Identifier) isStable() bool {
 	if id.Role == risk.RoleOther {
@@ -85,10 +78,10 @@ func (ps Parties) Payer() Identifier {
 // Payee returns the identifier that represents the payee: the merchant, or else another identifier.
 func (ps Parties) Payee() Identifier { return ps.lowest(Identifier.isPayee) }
 
-// lowest returns the first match of the lowest kind, so that the order of the subjects does not matter.
+// lowest returns the first match of the lowest [Rank].
 func (ps Parties) lowest(matches func(Identifier) bool) (found Identifier) {
 	for _, id := range ps {
-		if matches(id) && (found.Kind == 0 || id.Kind < found.Kind) {
+		if matches(id) && (found.Kind == 0 || Rank(id.Role, id.Kind) < Rank(found.Role, found.Kind)) {
 			found = id
 		}
 	}

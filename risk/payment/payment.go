@@ -13,8 +13,8 @@ import (
 type Payment[S any] struct {
 	// Checks lists the checks before or during authorization, oldest first.
 	Checks []*Check[S]
-	// Others lists the checks in phase post, screenings with the payment's id, and file rows that repeat a live
-	// check. Their outcomes count, but their advice came too late to stop the payment.
+	// Others lists the checks in phase post, screenings with the payment's id, repeated notifications, and file rows that
+	// repeat a live check. Their outcomes count, but their advice came too late to stop the payment.
 	Others []*Check[S]
 	// Refunds lists the refunds with the payment's id, without repeats.
 	Refunds []*Check[S]
@@ -27,11 +27,11 @@ type Payment[S any] struct {
 	// CountedAmount is the amount in counters and habits: the largest one that was not refused.
 	CountedAmount int64
 
-	last         *Check[S]
-	secondAmount int64 // of an in that followed a pre; the first amount until then
-	hasIn        bool
-	isLive       bool // a check was not a row of a file
-	isReleased   bool // CountedAmount was refused or declined
+	last          *Check[S]
+	secondAmount  int64 // of an in that followed a pre; the first amount until then
+	hasPre, hasIn bool
+	isLive        bool // a check was not a row of a file
+	isReleased    bool // CountedAmount was refused or declined
 }
 
 // IsCounted reports whether there was a check before or during authorization. Only [GroupAll] returns

@@ -4,12 +4,14 @@ import (
 	"slices"
 
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/payment"
 )
 
 // Several payments can have one transaction id: a shop keeps its order number while card after card is tried.
 // Each of them is an attempt. A check repeats an attempt of the last day if id and currency are equal, no
 // identifier of payer or payee differs, and either the amount is equal or it is the first in after a pre.
-// A check that follows the approval of an attempt starts a new one.
+// A check that follows the approval of an attempt starts a new one, unless it repeats the in that followed a pre. A
+// wallet sends that notification until it is acknowledged.
 
 // Check is a check with a transaction id.
 type Check struct {
@@ -24,6 +26,9 @@ type Check struct {
 
 	// IsLater is set for a look-up or a row of a file, which can be about an approved payment.
 	IsLater bool
+
+	// Known is set by [Store.Identify] to the identifiers of the attempt's earlier checks.
+	Known Identifiers
 }
 
 // Identifiers holds the first identifiers of payer and payee. Each has its role and kind above hashBits bits of
@@ -45,6 +50,17 @@ func (ids *Identifiers) put(id uint32) {
 			return
 		}
 	}
+}
+
+// Standing returns the best standing among the identifiers of a role. If there are none, it is that of an address.
+func (ids *Identifiers) Standing(role risk.Role) payment.Standing {
+	best := payment.Address
+	for _, id := range ids {
+		if slot := id >> hashBits; id != 0 && (slot&1 == 1) == (role == risk.RolePayer) {
+			best = min(best, payment.StandingOf(role, risk.Kind(slot>>1)))
+		}
+	}
+	return best
 }
 
 // differs reports whether both have an identifier of the same role and kind that the other lacks.
@@ -99,6 +115,7 @@ const (
 	attemptApproved                              // it was reported as approved
 	attemptSecondCounts                          // the second amount counts
 	attemptSettled                               // it was checked live or has an outcome, so a row of a file does not change it
+	attemptPre                                   // it was checked in phase pre
 )
 
 func (a *attempt) has(flag attemptFlags) bool { return a.flags&flag != 0 }
@@ -118,11 +135,17 @@ func (a *attempt) isOfLastDay(now int64) bool { return max(now-a.at(), a.at()-no
 
 func (a *attempt) hasAmount(amount int64) bool { return slices.Contains(a.amounts[:], amount) }
 
+// isNotifiedAgain reports whether a check repeats the in of an approved attempt that also had a pre.
+func (a *attempt) isNotifiedAgain(c *Check) bool {
+	const notified = attemptPre | attemptIn | attemptApproved
+	return a.flags&notified == notified && c.IsIn && c.Amount == a.amounts[1]
+}
+
 // amountsFor returns what the subjects of a check need to know about the amounts.
 func (a *attempt) amountsFor(c *Check) Amounts {
 	return Amounts{
 		both: a.amounts, secondCounts: a.has(attemptSecondCounts),
-		differ: a.amounts != [2]int64{c.Amount, c.Amount}, isSettled: c.IsLater && a.has(attemptSettled),
+		differ: a.amounts != [2]int64{c.Amount, c.Amount}, isSettled: c.IsLater && a.has(attemptSettled) || a.isNotifiedAgain(c),
 	}
 }
 
@@ -149,7 +172,14 @@ func (a *attempt) addCheck(c *Check, isRefused bool) {
 			a.set(attemptRefused, false)
 		}
 	}
-	a.set(attemptIn, c.IsIn || a.has(attemptIn))
+	a.flags |= c.phaseFlag()
+}
+
+func (c *Check) phaseFlag() attemptFlags {
+	if c.IsIn {
+		return attemptIn
+	}
+	return attemptPre
 }
 
 // fit says how well a check fits an attempt of its order with the same parties. It is 0 if it repeats none.
@@ -157,11 +187,11 @@ func (a *attempt) fit(c *Check) int {
 	fit := 0
 	switch {
 	case a.has(attemptApproved) && !c.IsLater:
-		return 0
+		return int(byteOf(a.isNotifiedAgain(c))) // any open attempt fits better
 	case a.hasAmount(c.Amount):
-		fit = 3
+		fit = 4
 	case c.IsIn && !a.has(attemptIn):
-		fit = 1
+		fit = 2
 	default:
 		return 0
 	}
@@ -207,7 +237,7 @@ func newer(a, b *attempt) *attempt {
 // identify gives c the hash of its attempt. That of a new one is the same at every node that knows the others.
 func (m *match) identify(c *Check) Amounts {
 	if m.repeated != nil {
-		c.Hash = m.repeated.hash
+		c.Hash, c.Known = m.repeated.hash, m.repeated.parties
 		return m.repeated.amountsFor(c)
 	}
 	if m.hasOthers {
@@ -257,7 +287,8 @@ const (
 // amount leaves no trace, so in doubt a refusal is not about an approved payment.
 func (m *match) isOpenAttemptOf(c *Check, ending Ending) bool {
 	a := m.repeated
-	return a != nil && a.at() <= c.Now && (a.hasAmount(c.Amount) || ending == Rejection || ending == Unverified)
+	isOpen := a != nil && !a.has(attemptApproved)
+	return isOpen && a.at() <= c.Now && (a.hasAmount(c.Amount) || ending == Rejection || ending == Unverified)
 }
 
 // matchStored finds the attempt of a stored answer: the one that began at c.Now, or else an open one.

@@ -131,7 +131,7 @@ func (r *attemptRun) addCheck(c *Check, isRefused bool) (a *attempt, isNews bool
 	}
 	first := attempt{order: c.Order, hash: c.Hash, amounts: [2]int64{c.Amount, c.Amount}, parties: c.Parties}
 	first.setTime(c.Now)
-	first.set(attemptIn, c.IsIn)
+	first.set(c.phaseFlag(), true)
 	first.set(attemptRefused, isRefused)
 	first.set(attemptSettled, !c.IsLater)
 	return r.put(r.makeRoom(c.Order, c.Now), &first), true
@@ -164,7 +164,7 @@ func (r *attemptRun) restore(saved *attempt, now int64, isCopy bool) {
 	if known.amounts[0] == known.amounts[1] && known.amounts[0] == saved.amounts[0] && saved.amounts[0] != saved.amounts[1] {
 		next.amounts, next.flags = saved.amounts, saved.flags
 	}
-	next.flags |= (known.flags | saved.flags) & (attemptIn | attemptApproved | attemptSettled)
+	next.flags |= (known.flags | saved.flags) & (attemptPre | attemptIn | attemptApproved | attemptSettled)
 	for _, id := range saved.parties {
 		next.parties.put(id)
 	}

@@ -109,7 +109,7 @@ func TestTablesTakeLittleMoreThanTheirEntries(t *testing.T) {
 
 func TestOldestEntriesOfPaymentsAreReplaced(t *testing.T) {
 	s := New(1<<20, 1024, 1024, 1)
-	payment := func(i int, now int64) *Payment { return &Payment{Key: MixHashes(uint64(i), 1), HasID: true, Now: now} }
+	payment := func(i int, now int64) *Payment { return &Payment{Key: MixHashes(uint64(i), 1), Now: now} }
 	countRemembered := func(from, to int, now int64) (n int) {
 		for i := from; i < to; i++ {
 			if s.findPayment(payment(i, now)).isCounted {
@@ -151,7 +151,7 @@ func TestManyPayersFitIntoTheMemory(t *testing.T) {
 	scale := tier.Count(50, 1)
 	payers, limit := 1_000_000/scale, 256_000_000/scale
 	s := New(int64(200_000_000/scale), 1<<20/scale, 0, payers)
-	p := Payment{Windows: 1 << windowOfADay, HasID: true, IsUsual: true, Amount: 100}
+	p := Payment{Windows: 1 << windowOfADay, IsUsual: true, Amount: 100}
 	for n := range 2 * 3 * payers {
 		p.Subject = MixHashes(uint64(n%payers), 1)
 		p.Key = MixHashes(uint64(n), 2)

@@ -28,7 +28,7 @@ type event uint8
 
 const (
 	eventCount       event = iota // the first check of a payment at its node
-	eventAnswerAgain              // another check, with a different verdict
+	eventAnswerAgain              // another check, with a different verdict or time
 	eventPayer                    // an allowed payment; Subject and Former hold the payer's token, and Party its kind
 	eventCorrection               // plus the Correction
 )
@@ -39,6 +39,7 @@ const (
 	eventCheck                      // a check has changed an attempt; the layout is in [Check.encode]
 	eventEnding                     // an attempt was approved, or else refused; with the same layout
 	eventApproval                   // a payment that counted as paid was approved; v0.6.0 skips it too
+	eventParty                      // a later check has named the counterparty; v0.9.0 skips it too
 )
 
 // eventBytes is the size of an event. Its layout is in [Payment.encode]. Nodes of different releases
@@ -204,7 +205,7 @@ func (s *Store) Apply(events []byte, now int64, onPayer func(risk.Kind, risk.Tok
 		switch {
 		case kind == eventCheck || kind == eventEnding:
 			s.applyToAttempt(kind, events, now)
-		case kind >= eventCorrection+event(corrections) && kind != eventAmount && kind != eventApproval:
+		case kind >= eventCorrection+event(corrections) && kind != eventAmount && kind != eventApproval && kind != eventParty:
 		case kind == eventPayer:
 			onPayer(risk.Kind(p.Party), risk.Token(events[12:28]))
 		case p.Subject == 0 || p.Key == 0 || p.At < 0 || p.Now < p.At || p.Currency == signsCurrency:
@@ -249,6 +250,12 @@ func (s *Store) apply(kind event, p *Payment) {
 		s.approve(sh, p)
 		return
 	}
+	if kind == eventParty {
+		if earlier := s.findPayment(p); earlier.isCounted {
+			s.updateParty(sh, p, &earlier)
+		}
+		return
+	}
 	if kind.isRelease(p) {
 		s.repeatApproval(p)
 	}
@@ -264,8 +271,11 @@ func (s *Store) apply(kind event, p *Payment) {
 	case !earlier.isCounted:
 		s.count(sh, p)
 	case kind == eventAnswerAgain:
+		s.moveToAnswer(sh, p, &earlier)
 		s.setMarks(sh, p, &earlier, earlier.marks().afterAnswer(p))
 	default:
+		s.updateParty(sh, p, &earlier)
+		s.moveToAnswer(sh, p, &earlier)
 		s.setMarks(sh, p, &earlier, earlier.marks().afterRace(p.marks()))
 	}
 }

@@ -40,7 +40,7 @@ type Payment struct {
 	Subject uint64 // hash of the subject's token; never 0
 	Former  uint64 // the subject's hash under the previous token key; 0 for none
 	// Key is the same in all checks of this payment and subject. Zero means that each check is a
-	// new payment. Without HasID, it must come from [WithTime].
+	// new payment.
 	Key      uint64
 	Now      int64 // the node's time
 	At       int64 // when the payment counts: Now, or earlier if IsPast is set
@@ -53,9 +53,12 @@ type Payment struct {
 	Windows          uint8 // a bit for each window that a rule reads
 	ReadsToday       bool  // a rule reads the payments since midnight
 
-	HasID     bool // the payment has a transaction id
 	IsPast    bool // it comes from a file of earlier payments
 	IsAddress bool // the subject is an IP address
+
+	// IsFirstParty is set if the earlier checks gave the subject no counterparty but an IP address. IsBetterParty is
+	// set if Party identifies the counterparty, and no earlier check did.
+	IsFirstParty, IsBetterParty bool
 
 	// The verdict. Read ignores these fields.
 	IsUsual          bool // not stopped, so the amount belongs to the habit
@@ -148,6 +151,10 @@ func (p *Payment) marks() marks {
 	m = m.with(markSign, p.HasUnusualAmount && !p.IsUsual)
 	m = m.with(markSecondAmount, p.Amounts.secondCounts)
 	return m.with(markPast, p.IsPast)
+}
+
+func (p *Payment) asRecent(m marks) recentPayment {
+	return recentPayment{subject: p.Subject, at: p.At, amount: p.Amount, party: p.Party, id: uint32(p.Key), currency: p.Currency, isPaid: m.isPaid()}
 }
 
 // Currency is a currency code in 16 bits. Zero means that the payment names none.

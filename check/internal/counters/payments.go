@@ -19,28 +19,9 @@ const (
 	maxEntryAge = day / tickMillis
 )
 
-// A payment without a transaction id is identified by its parties, amount and time. The time, in
-// ticks, is stored in the timeMask bits of the key, so that find can match a nearby time. The
-// stored time wraps around after five days.
-const (
-	timeShift = 3
-	timeMask  = math.MaxUint16 << timeShift
-	// Without a transaction id, checks that are more than maxRepeatGapTicks apart are different payments.
-	maxRepeatGapTicks = minute / tickMillis
-)
-
-// WithTime puts the time of a payment without a transaction id into its key.
-func WithTime(key uint64, paymentTime int64) uint64 {
-	return key&^timeMask | uint64(paymentTime/tickMillis)<<timeShift&timeMask
-}
-
-// matchesWithNearbyTime reports whether an entry and a key are equal except for their times, which
-// may differ by up to maxRepeatGapTicks.
-func matchesWithNearbyTime(entry, key uint64) bool {
-	stored := entry >> hashShift
-	difference := int64(int16(stored>>timeShift) - int16(key>>timeShift)) // int16 wraps around, like the time
-	return (stored^key)&^timeMask<<hashShift == 0 && -maxRepeatGapTicks <= difference && difference <= maxRepeatGapTicks
-}
+// timeMask has the bits of a key that do not choose its place in the table. Up to v0.9.0, they held the time of a
+// payment without a transaction id.
+const timeMask = math.MaxUint16 << 3
 
 // entryAge returns the age of an entry in ticks. The age can be negative if a concurrent check read
 // the clock slightly later.
@@ -106,7 +87,7 @@ func (s *Store) findPayment(p *Payment) countedPayment {
 // addPayment adds the entry for a payment that findPayment has not found.
 func (s *Store) addPayment(p *Payment, m marks) countedPayment {
 	tick := p.Now / tickMillis
-	entry := p.Key<<hashShift | uint64(tick)&(1<<tickBits-1)<<changeBits | uint64(m)
+	entry := newEntry(p.Key, tick, m)
 	s.payments.add(s.payments.setOf(p.Key), entry, tick)
 	return countedPayment{s.payments, entry, true}
 }
@@ -115,4 +96,15 @@ func (c *countedPayment) setMarks(key uint64, m marks) {
 	old := c.entry
 	c.entry = old&^marksMask | uint64(m)
 	c.table.replace(key, old, c.entry)
+}
+
+// moveTo changes the time at which the payment was counted.
+func (c *countedPayment) moveTo(key uint64, at int64) {
+	old := c.entry
+	c.entry = newEntry(key, at/tickMillis, c.marks()&^markPast)
+	c.table.replace(key, old, c.entry)
+}
+
+func newEntry(key uint64, tick int64, m marks) uint64 {
+	return key<<hashShift | uint64(tick)&(1<<tickBits-1)<<changeBits | uint64(m)
 }

@@ -142,14 +142,9 @@ func (t *paymentTable) find(p *Payment) countedPayment {
 
 // find returns the entry of a payment, or zero.
 func (l *entryLine) find(p *Payment) uint64 {
-	const compared = (1<<(64-hashShift) - 1) &^ timeMask << hashShift
 	wanted := p.Key << hashShift
 	for _, entry := range l {
-		if (entry^wanted)&compared != 0 {
-			continue
-		}
-		isSame := (entry^wanted)>>hashShift == 0 || !p.HasID && matchesWithNearbyTime(entry, p.Key)
-		if isSame && distance(entry, p.Now/tickMillis) <= maxEntryAge {
+		if (entry^wanted)>>hashShift == 0 && distance(entry, p.Now/tickMillis) <= maxEntryAge {
 			return entry
 		}
 	}

@@ -6,7 +6,7 @@ import (
 )
 
 func numberedPayment(n int, now int64) *Payment {
-	return &Payment{Subject: MixHashes(uint64(n), 1), Key: MixHashes(mixBits(uint64(n)), 2), HasID: true, Now: now, At: now}
+	return &Payment{Subject: MixHashes(uint64(n), 1), Key: MixHashes(mixBits(uint64(n)), 2), Now: now, At: now}
 }
 
 func countForgotten(s *Store, from, to int, now int64) (forgotten int) {

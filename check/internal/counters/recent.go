@@ -54,6 +54,10 @@ func (e *listEntry) currency() Currency { return Currency(e.stamp) }
 func (e *listEntry) isPaid() bool       { return e.stamp&entryPaid != 0 }
 func (e *listEntry) isApproved() bool   { return e.stamp&entryApproved != 0 }
 
+func (e *listEntry) setTime(at int64) {
+	e.stamp = uint64(at)<<entryTimeShift | e.stamp&(1<<entryTimeShift-1)
+}
+
 // setState never undoes an approval.
 func (e *listEntry) setState(isPaid, isApproved bool) {
 	e.stamp |= uint64(byteOf(isApproved)) * entryApproved

@@ -136,7 +136,20 @@ func (r *Restorer) addRecent(e *recentPayment) {
 		return
 	}
 	// Two nodes have different times for a payment whose retry overtook the stream.
-	switch b, known := sh.counts.findEntry(e.subject, e.id, e.at); {
+	b, known := sh.counts.findEntry(e.subject, e.id, e.at)
+	if known == nil {
+		if b, moved := sh.counts.findMoved(e); moved != nil {
+			if moved.at() < e.at {
+				*moved = e.pack()
+				s.touchEntry(sh, b, moved)
+			}
+			return
+		}
+	} else if known.party == 0 && e.party != 0 && r.isCopy {
+		known.party = e.party
+		s.touchEntry(sh, b, known)
+	}
+	switch {
 	case known == nil && e.at > sh.lostUntil:
 		s.list(sh, e, &r.clock)
 	case known == nil:

@@ -172,6 +172,9 @@ func (s *Store) Add(p *Payment) {
 		// event would make the other nodes count the payment again.
 		return
 	}
+	if earlier.isCounted && s.updateParty(sh, p, &earlier) {
+		s.feed.Load().append(eventParty, p)
+	}
 	if earlier.isCounted && p.Amounts.isSettled {
 		return
 	}
@@ -188,7 +191,10 @@ func (s *Store) Add(p *Payment) {
 	if !earlier.isCounted {
 		s.count(sh, p)
 		s.feed.Load().append(eventCount, p)
-	} else if s.setMarks(sh, p, &earlier, earlier.marks().afterAnswer(p)) {
+		return
+	}
+	hasMoved := s.moveToAnswer(sh, p, &earlier)
+	if s.setMarks(sh, p, &earlier, earlier.marks().afterAnswer(p)) || hasMoved {
 		s.feed.Load().append(eventAnswerAgain, p)
 	}
 }
@@ -197,7 +203,6 @@ func (s *Store) Add(p *Payment) {
 // they get it twice.
 func (s *Store) withUniqueKey(p Payment) Payment {
 	p.Key = max(1, MixHashes(s.uniqueKeys.Add(1), uint64(p.Now))) // the counter starts again in each process
-	p.HasID = true
 	return p
 }
 
@@ -229,7 +234,7 @@ func (s *Store) count(sh *shard, p *Payment) {
 	if p.Now-p.At > maxAge {
 		return
 	}
-	e := recentPayment{subject: p.Subject, at: p.At, amount: p.Amount, party: p.Party, id: uint32(p.Key), currency: p.Currency, isPaid: m.isPaid()}
+	e := p.asRecent(m)
 	b := s.touchBuckets(sh, first)
 	sh.traffic.add(p, b != nil)
 	if b != nil {

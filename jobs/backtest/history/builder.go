@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/token"
 )
 
 // Builder collects payments in any order.
@@ -41,18 +42,18 @@ var scopes = map[risk.Kind]risk.Scope{
 // Identify returns the ID of an identifier, which may be any text.
 func (b *Builder) Identify(kind risk.Kind, text string) ID {
 	sum := sha256.Sum256(append([]byte{byte(kind)}, text...))
-	token := risk.Token(sum[:])
-	if id, isKnown := b.idsByToken[token]; isKnown {
+	hash := risk.Token(sum[:])
+	if id, isKnown := b.idsByToken[hash]; isKnown {
 		return id
 	}
 	number, err := strconv.ParseUint(text, 10, 32)
 	if err != nil {
-		number = uint64(binary.BigEndian.Uint32(sum[len(token):]))
+		number = uint64(binary.BigEndian.Uint32(sum[len(hash):]))
 	}
 	id := ID(len(b.history.Identifiers))
-	lookup := risk.TokenLookup{Kind: kind, Scope: scopes[kind], Epoch: 1, Token: token}
-	b.history.Identifiers = append(b.history.Identifiers, Identifier{Lookup: lookup, number: uint32(number)})
-	b.idsByToken[token] = id
+	lookup := risk.TokenLookup{Kind: kind, Scope: scopes[kind], Epoch: 1, Token: hash}
+	b.history.Identifiers = append(b.history.Identifiers, Identifier{Lookup: lookup, IsName: token.Weak(kind, text), number: uint32(number)})
+	b.idsByToken[hash] = id
 	return id
 }
 

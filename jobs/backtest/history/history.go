@@ -11,6 +11,7 @@ import (
 
 	"github.com/risknet/risknet/jobs/scorecard"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/payment"
 )
 
 // ID is the index of an identifier in [History.Identifiers].
@@ -22,6 +23,7 @@ const None ID = math.MaxUint32
 // Identifier is a card, a merchant or the like.
 type Identifier struct {
 	Lookup risk.TokenLookup
+	IsName bool // see check.Subject
 	number uint32
 }
 
@@ -147,6 +149,15 @@ func (h *History) Subjects(p *Payment, yield func(risk.Role, ID)) {
 			yield(e.role, e.index)
 		}
 	}
+}
+
+// Parties is like Subjects, but yields only those for which [payment.IsParty] holds.
+func (h *History) Parties(p *Payment, yield func(risk.Role, ID)) {
+	h.Subjects(p, func(role risk.Role, id ID) {
+		if payment.IsParty(role, h.Identifiers[id].IsName, false) {
+			yield(role, id)
+		}
+	})
 }
 
 // AppendFacts appends the own facts of a payment.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/risknet/risknet/client/listfile"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/token"
 )
 
 // An export may give many strangers one identifier. Such a value is read as an empty cell.
@@ -21,7 +22,7 @@ const (
 func damageOf(text string) damage {
 	number := text[strings.LastIndexByte(text, '/')+1:] // without an acquirer's code
 	switch {
-	case listfile.IsEmptyHash(text):
+	case token.IsEmptyHash(text):
 		return hashOfEmpty
 	case listfile.IsRounded(number):
 		return roundedNumber

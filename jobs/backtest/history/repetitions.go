@@ -77,7 +77,7 @@ func (h *History) checkOf(p *Payment) *rowCheck {
 	if id := h.TransactionID(p); !token.IsMissingNumber(id) {
 		c.TransactionID = id
 	}
-	h.Subjects(p, func(role risk.Role, id ID) {
+	h.Parties(p, func(role risk.Role, id ID) {
 		kind := h.Identifiers[id].Lookup.Kind
 		hash := binary.BigEndian.Uint64(h.tokenOf(id))
 		c.Parties = append(c.Parties, payment.Identifier{Hash: hash, Role: payment.RoleOf(role, kind), Kind: kind})

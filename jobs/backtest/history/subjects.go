@@ -103,6 +103,9 @@ func (c *subjectColumn) normalise(text string) (value string, isOfKind bool) {
 	if text != "0" && (token.IsMissing(text) || c.role == risk.RolePayer && isSharedByPayers(c.kind, text)) {
 		return "", true
 	}
+	if token.LacksID(c.kind, text) {
+		return "", true
+	}
 	if !c.isTyped {
 		return text, true
 	}

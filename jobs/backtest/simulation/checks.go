@@ -27,7 +27,7 @@ func (n *network) checkPayment(m *member, p *history.Payment) (*risk.Verdict, er
 func (n *network) queryOf(m *member, p *history.Payment) *check.Query {
 	q := &m.query
 	q.Now, q.Payment = time.UnixMilli(n.now), n.history.Details(p)
-	if q.Payment.TransactionID == "" { // or a node would take a similar payment for a repetition
+	if q.Payment.TransactionID == "" { // so that its decline finds it
 		n.madeUpIDs++
 		q.Payment.TransactionID = "#" + strconv.Itoa(n.madeUpIDs)
 	}
@@ -36,7 +36,7 @@ func (n *network) queryOf(m *member, p *history.Payment) *check.Query {
 	n.history.Subjects(p, func(role risk.Role, id history.ID) {
 		asked := m.lookups[len(q.Subjects)%len(m.lookups)][:] // the check refuses too many
 		asked[0] = n.token(id)
-		q.Subjects = append(q.Subjects, check.Subject{Kind: asked[0].Kind, Role: role, Asked: asked})
+		q.Subjects = append(q.Subjects, check.Subject{Kind: asked[0].Kind, Role: role, Asked: asked, IsName: n.history.Identifiers[id].IsName})
 	})
 	return q
 }
@@ -52,7 +52,7 @@ func (n *network) recordOutcome(m *member, p checkedPayment) {
 	changesSign := looksStolen != blame.SuggestsStolenCard(p.stop, blame.OutcomeUnknown)
 	passed := check.PassedPayment{At: p.At, Amount: p.Amount, Currency: n.history.Currency(p.Payment)}
 	counters := m.checker.VelocityCounters()
-	n.history.Subjects(p.Payment, func(role risk.Role, id history.ID) {
+	n.history.Parties(p.Payment, func(role risk.Role, id history.ID) {
 		lookup := n.token(id)
 		subject := &check.Subject{Kind: lookup.Kind, Role: role, Asked: []risk.TokenLookup{lookup}}
 		if changesSign {

@@ -126,7 +126,7 @@ func (d *fraudReporter) countPeriod(payee reportedPlace, now int64) (count blame
 
 // appendParties appends all identifiers of a payment.
 func (d *fraudReporter) appendParties(parties payment.Parties, p *history.Payment) payment.Parties {
-	d.history.Subjects(p, func(role risk.Role, id history.ID) {
+	d.history.Parties(p, func(role risk.Role, id history.ID) {
 		kind := d.history.Identifiers[id].Lookup.Kind
 		parties = append(parties, payment.Identifier{Hash: uint64(id), Role: payment.RoleOf(role, kind), Kind: kind})
 	})

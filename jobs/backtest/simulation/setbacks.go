@@ -25,7 +25,7 @@ func (n *network) countFraud(m *member, fraud checkedPayment) {
 	q := &check.Query{Now: time.UnixMilli(fraud.knownAt), Payment: n.history.Details(fraud.Payment)}
 	n.history.Subjects(fraud.Payment, func(role risk.Role, id history.ID) {
 		lookup := n.token(id)
-		q.Subjects = append(q.Subjects, check.Subject{Kind: lookup.Kind, Role: role, Asked: []risk.TokenLookup{lookup}})
+		q.Subjects = append(q.Subjects, check.Subject{Kind: lookup.Kind, Role: role, Asked: []risk.TokenLookup{lookup}, IsName: n.history.Identifiers[id].IsName})
 	})
 	m.checker.CountReport(q, check.Report{Setback: rules.Fraud, ID: n.nextReportID(), At: fraud.knownAt})
 }

@@ -7,7 +7,6 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
-	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
 )
 
@@ -88,9 +87,8 @@ func (c *coldCounter) misses(collected *rules.NeededFacts, subjects []check.Subj
 	return false
 }
 
-// isCounted follows package check, where an address does not count for the payer.
 func isCounted(s *check.Subject, needed *rules.NeededFacts) bool {
-	return needed.Kinds[s.Kind] || needed.Roles[s.Role] && (s.Role != risk.RolePayer || s.Kind != risk.KindIP)
+	return needed.Kinds[s.Kind] || needed.Roles[s.Role] && s.MayCountForRole()
 }
 
 // tryColdStart returns the rules that stop a check while the cold counters fill, as an index in t.ruleLists. Short

@@ -18,7 +18,7 @@ const MaxPayments = 1 << 20
 const maxCheckBytes = 110 << 20
 
 // paymentSet collects checks and outcomes by order. An order consists of the checks with one
-// transaction ID, or without one, with the same payer, payee and amount.
+// transaction ID, or of one check without an ID.
 //
 // Checks arrive roughly newest first and outcomes last, but a payment is defined in the order of time.
 // So the set only packs them, and [paymentSet.visitPayments] groups them at the end.
@@ -28,9 +28,8 @@ type paymentSet struct {
 	orders keyIndex // the address of each order's last record
 	// outcomesUntilMs is the time of the latest outcome that matters, for each order. If no result shows
 	// an order's outcomes, they matter only before a check, where they can end a payment.
-	outcomesUntilMs  []int64
-	ordersByDecision keyIndex // only for checks without a transaction ID
-	pacer            *pacer   // may be nil
+	outcomesUntilMs []int64
+	pacer           *pacer // may be nil
 	// hasOldestOutcomeFirst reverses the order in which SeeOutcome expects outcomes.
 	hasOldestOutcomeFirst bool
 
@@ -48,7 +47,7 @@ func (p *paymentSet) isFull() bool {
 }
 
 func (p *paymentSet) sizeBytes() int {
-	return p.log.sizeBytes() + p.orders.sizeBytes() + 8*len(p.outcomesUntilMs) + p.ordersByDecision.sizeBytes()
+	return p.log.sizeBytes() + p.orders.sizeBytes() + 8*len(p.outcomesUntilMs)
 }
 
 // addCheck adds a decision. needsOutcomes means that the result may show how its payment ended.
@@ -66,9 +65,6 @@ func (p *paymentSet) addCheck(d *apiv1.Decision, m marks, needsOutcomes bool) {
 	}
 	last := &p.orders.entries[order].value
 	*last = p.log.addCheck(*last, c)
-	if c.TransactionID == "" {
-		p.ordersByDecision.add(id.Key(), order)
-	}
 	if needsOutcomes {
 		p.outcomesUntilMs[order] = allOutcomes
 	} else if c.IsPayment() {
@@ -79,9 +75,6 @@ func (p *paymentSet) addCheck(d *apiv1.Decision, m marks, needsOutcomes bool) {
 func orderKey(c *packedCheck, id decisions.ID) uint64 {
 	if c.TransactionID != "" {
 		return decisions.TransactionKey(c.TransactionID)
-	}
-	if hash, ok := c.HashWithoutID(); ok {
-		return hash
 	}
 	return id.Key()
 }
@@ -100,11 +93,11 @@ func decisionNumber(id decisions.ID) uint32 {
 
 // findOrder returns the order of an outcome. ok is false if the outcome cannot change the result.
 func (p *paymentSet) findOrder(o *apiv1.PaymentOutcome) (order uint32, ok bool) {
-	if key := decisions.IdentifyingTransactionKey(o.TransactionId); key != 0 {
-		order, ok = p.orders.find(key)
-	} else if index, isKnown := p.ordersByDecision.find(parseID(o.DecisionId).Key()); isKnown {
-		order, ok = p.ordersByDecision.entries[index].value, true
+	key := decisions.IdentifyingTransactionKey(o.TransactionId)
+	if key == 0 {
+		key = parseID(o.DecisionId).Key()
 	}
+	order, ok = p.orders.find(key)
 	if !ok || o.AtMs > p.outcomesUntilMs[order] {
 		return 0, false
 	}

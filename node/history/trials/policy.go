@@ -95,7 +95,7 @@ func AppendSubjects(subjects []check.Subject, decision *apiv1.Decision) ([]check
 		if kindErr != nil || roleErr != nil {
 			return subjects, false
 		}
-		subject := check.Subject{Kind: kind, Role: role}
+		subject := check.Subject{Kind: kind, Role: role, IsName: s.NameOnly, IsPlaceholder: s.Placeholder}
 		for _, token := range s.Tokens {
 			parsed := risk.TokenLookup{Kind: kind, Scope: wire.ScopeOf(token.Scope), Epoch: risk.Epoch(token.Epoch)}
 			if token.Kind != "" {

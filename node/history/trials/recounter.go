@@ -39,7 +39,7 @@ func (r *rebuild) newRecounter() *recounter {
 func (c *recounter) count(d *apiv1.Decision, facts *rules.Facts) {
 	q, v := &c.query, &c.verdict
 	q.Payment, q.Institution = readPayment(d.Payment), d.Institution
-	q.Now, q.IsPast = time.UnixMilli(d.AtMs), stored.IsPast(d)
+	q.Now, q.IsPast, q.DecisionID = time.UnixMilli(d.AtMs), stored.IsPast(d), d.Id
 	q.Subjects, _ = AppendSubjects(q.Subjects[:0], d)
 	v.Advice, v.Reasons = parseAdvice(d.Answer.GetAdvice()), v.Reasons[:0]
 	for _, r := range d.Answer.GetReasons() {

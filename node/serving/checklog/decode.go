@@ -19,9 +19,10 @@ func ReadDecision(record []byte) (*apiv1.Decision, error) {
 	subjects := make([]decodedSubject, record[countOffset])
 	d := &apiv1.Decision{Subjects: make([]*apiv1.Subject, 0, len(subjects))}
 	var subject *decodedSubject
-	addSubject := func(s store.NoteSubject) {
+	addSubject := func(s headSubject) {
 		subject = &subjects[len(d.Subjects)]
 		subject.Kind, subject.Role = s.Kind.String(), s.Role.String()
+		subject.NameOnly, subject.Placeholder = s.isName, s.isPlaceholder
 		d.Subjects = append(d.Subjects, &subject.Subject)
 	}
 	addToken := func(lookup risk.TokenLookup) { subject.addToken(lookup) }
@@ -40,6 +41,7 @@ func SubjectsOf(q *check.Query) []*apiv1.Subject {
 	subjects := make([]*apiv1.Subject, len(q.Subjects))
 	for i, s := range q.Subjects {
 		subject := &decodedSubject{Subject: apiv1.Subject{Kind: s.Kind.String(), Role: s.Role.String()}}
+		subject.NameOnly, subject.Placeholder = paddingOf(&s) == namePadding, s.IsPlaceholder
 		for _, lookup := range s.Asked {
 			subject.addToken(lookup)
 		}
@@ -98,7 +100,7 @@ func decodeNote(note *store.PaymentNote, timeMillis int64, record []byte) bool {
 		Phase: risk.Phase(record[phaseOffset]), Purpose: risk.Purpose(record[purposeOffset]),
 		Subjects: note.Subjects[:0], Asked: note.Asked[:0], Told: note.Told[:0],
 	}
-	addSubject := func(s store.NoteSubject) { note.Subjects = append(note.Subjects, s) }
+	addSubject := func(s headSubject) { note.Subjects = append(note.Subjects, s.NoteSubject) }
 	addToken := func(lookup risk.TokenLookup) { note.Asked = append(note.Asked, lookup) }
 	var d apiv1.Decision
 	if decodeMessage(&d, withoutFacts(readSubjects(record, addSubject, addToken))) != nil {
@@ -118,7 +120,7 @@ func decodeNote(note *store.PaymentNote, timeMillis int64, record []byte) bool {
 
 // WithoutFacts returns the beginning of a record for which [IsFor] is true. [ReadDecision] reads it up to the answer.
 func WithoutFacts(record []byte) []byte {
-	message := readSubjects(record, func(store.NoteSubject) {}, func(risk.TokenLookup) {})
+	message := readSubjects(record, func(headSubject) {}, func(risk.TokenLookup) {})
 	return record[:len(record)-len(message)+len(withoutFacts(message))]
 }
 

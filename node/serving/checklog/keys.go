@@ -6,7 +6,6 @@ import (
 
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/risk"
-	"github.com/risknet/risknet/store"
 )
 
 // TokenKey returns the index key of a token. A token is a hash already, also of its kind.
@@ -60,7 +59,7 @@ func AppendKeys(keys []uint64, record []byte) []uint64 {
 
 // EachToken visits the tokens of a record for which [IsFor] is true.
 func EachToken(record []byte, visit func(risk.TokenLookup)) {
-	readSubjects(record, func(store.NoteSubject) {}, visit)
+	readSubjects(record, func(headSubject) {}, visit)
 }
 
 // HasOnlyOtherEpochs reports whether the check of a record has tokens of a kind, but none of one of the epochs.

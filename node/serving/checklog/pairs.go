@@ -56,7 +56,7 @@ func hasSeveralEpochs(record []byte) (has bool) {
 		return false
 	}
 	var first risk.Epoch
-	readSubjects(record, func(store.NoteSubject) {}, func(lookup risk.TokenLookup) {
+	readSubjects(record, func(headSubject) {}, func(lookup risk.TokenLookup) {
 		first = cmp.Or(first, lookup.Epoch)
 		has = has || lookup.Epoch != first
 	})
@@ -87,7 +87,7 @@ func (l *Log) pairing(visit func(Pair)) func(record []byte) {
 	}
 	return func(record []byte) {
 		if hasSeveralEpochs(record) && l.isOwn(record) {
-			readSubjects(record, func(store.NoteSubject) { endSubject() }, addToken)
+			readSubjects(record, func(headSubject) { endSubject() }, addToken)
 			endSubject()
 		}
 	}

@@ -3,6 +3,8 @@ package checklog
 import (
 	"encoding/binary"
 
+	"google.golang.org/protobuf/encoding/protowire"
+
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
@@ -18,7 +20,7 @@ import (
 //	         2  phase and purpose
 //	         1  number of subjects
 //	subject  2  kind and role
-//	    varint  number of tokens
+//	    varint  number of tokens, with one redundant byte for a name and two for a placeholder
 //	token    1  kind, plus hasScope
 //	         2  with hasScope: family and length of the scope
 //	    varint  epoch
@@ -59,11 +61,41 @@ func AppendHead(record []byte, readers Readers, id [16]byte, q *check.Query) []b
 		s := &q.Subjects[i]
 		record = append(record, byte(s.Kind), byte(s.Role))
 		record = binary.AppendUvarint(record, uint64(len(s.Asked)))
+		record = padVarint(record, paddingOf(s))
 		for j := range s.Asked {
 			record = appendToken(record, &s.Asked[j])
 		}
 	}
 	return record
+}
+
+// The marks of a subject are redundant bytes of a varint, which releases up to v0.9.0 read past.
+const namePadding, placeholderPadding = 1, 2
+
+func paddingOf(s *check.Subject) int {
+	switch {
+	case s.IsPlaceholder:
+		return placeholderPadding
+	case s.IsName:
+		return namePadding
+	}
+	return 0
+}
+
+// padVarint lengthens the varint at the end of record, without changing its value.
+func padVarint(record []byte, bytes int) []byte {
+	const continues = 0x80
+	for range bytes {
+		record[len(record)-1] |= continues
+		record = append(record, 0)
+	}
+	return record
+}
+
+// headSubject is a subject in the head of a record.
+type headSubject struct {
+	store.NoteSubject
+	isName, isPlaceholder bool
 }
 
 func appendToken(record []byte, lookup *risk.TokenLookup) []byte {
@@ -78,14 +110,16 @@ func appendToken(record []byte, lookup *risk.TokenLookup) []byte {
 
 // readSubjects passes on each subject of a record, and after it its tokens. It returns the bytes after the head,
 // or nil if the head is malformed.
-func readSubjects(record []byte, onSubject func(store.NoteSubject), onToken func(risk.TokenLookup)) []byte {
+func readSubjects(record []byte, onSubject func(headSubject), onToken func(risk.TokenLookup)) []byte {
 	rest := record[subjectsOffset:]
 	for range record[countOffset] {
 		tokens, size := binary.Uvarint(rest[min(2, len(rest)):])
 		if size <= 0 {
 			return nil
 		}
-		onSubject(store.NoteSubject{Kind: risk.Kind(rest[0]), Role: risk.Role(rest[1]), Asked: int(tokens)})
+		subject := store.NoteSubject{Kind: risk.Kind(rest[0]), Role: risk.Role(rest[1]), Asked: int(tokens)}
+		padding := size - protowire.SizeVarint(tokens)
+		onSubject(headSubject{subject, padding == namePadding, padding == placeholderPadding})
 		rest = rest[2+size:]
 		for range tokens {
 			var lookup risk.TokenLookup

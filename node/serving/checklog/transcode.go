@@ -8,7 +8,6 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 
 	"github.com/risknet/risknet/risk"
-	"github.com/risknet/risknet/store"
 )
 
 // Fields of apiv1.Decision.
@@ -66,11 +65,17 @@ func (t *Transcoder) Transcode(record []byte) (decision, institution []byte, err
 	return t.decision, institution, nil
 }
 
-func (t *Transcoder) beginSubject(s store.NoteSubject) {
+func (t *Transcoder) beginSubject(s headSubject) {
 	t.endSubject()
 	t.kind = s.Kind
 	t.part = appendText(t.part, 1, s.Kind.String())
 	t.part = appendText(t.part, 2, s.Role.String())
+	if s.isName {
+		t.part = appendNumber(t.part, 7, 1)
+	}
+	if s.isPlaceholder {
+		t.part = appendNumber(t.part, 8, 1)
+	}
 }
 
 func (t *Transcoder) addToken(lookup risk.TokenLookup) {

@@ -60,7 +60,7 @@ func (a *Archive) decisionFromFinding(o *apiv1.PaymentOutcome, institution strin
 	for _, s := range o.Subjects {
 		kind, _ := risk.ParseKind(s.Kind) // validateOutcome has parsed both
 		role, _ := risk.ParseRole(s.Role)
-		subject := &apiv1.Subject{Kind: kind.String(), Role: payment.RoleOf(role, kind).String()}
+		subject := &apiv1.Subject{Kind: kind.String(), Role: payment.RoleOf(role, kind).String(), NameOnly: s.NameOnly, Placeholder: s.Placeholder}
 		for _, t := range s.Tokens {
 			if t.Kind == "" {
 				subject.Tokens = append(subject.Tokens, &apiv1.AskedToken{Epoch: t.Epoch, Token: t.Token})

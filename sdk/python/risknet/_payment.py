@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import uuid
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
@@ -15,6 +16,8 @@ Outcome = Literal["approved", "declined", "charged_back", "confirmed_fraud", "co
 
 # As at the node, 50.00 is refused: it probably means 50 yuan.
 _WHOLE_NUMBER = re.compile(r"-?\d+([eE]\+?\d+)?")
+# What programs send if they have no transaction id.
+_MISSING_ID = re.compile(r"\s*(0*|-1|null|nil|none|undefined|unknown|n/a)\s*", re.IGNORECASE)
 
 
 @dataclass(frozen=True, repr=False)
@@ -85,6 +88,9 @@ def check_request(payment: Payment, is_guest: bool) -> Request:
 
 def _encode_check(payment: Payment, is_guest: bool) -> Request:
     fields = _essentials(payment)
+    is_payment = payment.amount or payment.phase == "in"
+    if is_payment and _MISSING_ID.fullmatch(str(payment.transaction_id)):
+        fields["transactionId"] = f"auto-{uuid.uuid4()}"  # so it counts once, even if it reaches two nodes
     for name in ("mcc", "channel", "scene", "country", "payer_country", "phase", "purpose"):
         if (value := getattr(payment, name)) is not None:
             fields[name] = value

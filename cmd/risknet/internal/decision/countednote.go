@@ -23,6 +23,6 @@ func noteCountedRows(cmd *cobra.Command, flags *apiv1.Payment, columns []client.
 	hasAmountOrID := flags.GetAmount() != 0 || flags.GetAmountDecimal() != "" || flags.GetTransactionId() != "" ||
 		hasColumn("amount", "amount_decimal", "transaction_id")
 	if hasColumn("phase") || payment.IsCountedByName(flags.GetPhase(), flags.GetPurpose(), hasAmountOrID) {
-		cli.Note(cmd, "the rows count as payments; to backtest rules without changing any data, use risknet replay FILE")
+		cli.Note(cmd, "only rows with a transaction id load history into the counters; to backtest rules without changing any data, use risknet replay FILE")
 	}
 }

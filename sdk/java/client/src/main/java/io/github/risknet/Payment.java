@@ -3,13 +3,19 @@ package io.github.risknet;
 import com.google.gson.JsonObject;
 import java.time.Instant;
 import java.util.Arrays;
+import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 
 /**
  * A payment to check. It is immutable: each method returns a copy. Nothing here throws, because the
  * node judges the values; see docs/integrate/check.md.
  */
 public final class Payment {
+  /** Matches what programs send if they have no transaction id. */
+  private static final Pattern MISSING_ID =
+      Pattern.compile("(?i)\\s*(0*|-1|null|nil|none|undefined|unknown|n/a)\\s*");
+
   private final JsonObject request;
   private final String traceparent;
 
@@ -145,8 +151,20 @@ public final class Payment {
 
   /** Returns the check. A guest's facts must not reach its host. */
   Request toCheck(boolean isGuest) {
-    JsonObject body = isGuest ? changed(copy -> copy.remove("facts")).request : request;
+    Payment named = withId();
+    JsonObject body = isGuest ? named.changed(copy -> copy.remove("facts")).request : named.request;
     return new Request("Checks/Check", body, request, traceparent);
+  }
+
+  /** Gives a payment without an id a random one. So it counts once, even if it reaches two nodes. */
+  private Payment withId() {
+    if (!MISSING_ID.matcher(transactionId()).matches()) {
+      return this;
+    }
+    JsonObject fields = request.getAsJsonObject("payment");
+    boolean hasAmount = Json.number(fields, "amount") != 0;
+    boolean isPayment = hasAmount || Json.text(fields, "phase").equals("in");
+    return isPayment ? field("transactionId", "auto-" + UUID.randomUUID()) : this;
   }
 
   /** An id is unique only for one payee, and several payers can try one order. */

@@ -1,0 +1,53 @@
+package check
+
+import (
+	"math"
+
+	"github.com/risknet/risknet/check/internal/counters"
+	"github.com/risknet/risknet/rules"
+)
+
+// FileRows counts the rows of one file that have no transaction id. Such a row may repeat a live payment, so it must
+// not use up a customer's limit. It sees the live counters and the earlier rows. The zero value is empty, and takes no
+// memory. A FileRows is not safe for concurrent use.
+type FileRows struct{ store *counters.Store }
+
+const (
+	// maxFileRowsBytes holds about a million rows with two subjects each. It is taken as the rows arrive.
+	maxFileRowsBytes  = 128 << 20
+	maxFileRowsHabits = 1 << 20
+)
+
+func (q *Query) isRowWithoutID() bool { return q.IsPast && q.Payment.TransactionID == "" }
+
+// counters returns nil if f is nil.
+func (f *FileRows) counters() *counters.Store {
+	if f == nil {
+		return nil
+	}
+	if f.store == nil {
+		f.store = counters.New(maxFileRowsBytes, 1, 1, maxFileRowsHabits) // no row is a repetition
+	}
+	return f.store
+}
+
+// addFileRows adds the file's earlier rows to a subject's live facts. A counterparty in both counts twice.
+func (w *workspace) addFileRows(s *countedSubject, live *rules.Velocity) (mayLackPayments bool) {
+	var rows rules.Velocity
+	mayLackPayments = w.readCounters(w.store, s, &rows)
+	for i := range rules.Windows {
+		live.Count[i] += rows.Count[i]
+		live.Parties[i] += rows.Parties[i]
+		live.Amount[i] = addCapped(live.Amount[i], rows.Amount[i])
+		live.Setbacks.RefundCount[i] += rows.Setbacks.RefundCount[i]
+		live.Setbacks.RefundAmount[i] = addCapped(live.Setbacks.RefundAmount[i], rows.Setbacks.RefundAmount[i])
+	}
+	live.PaidCountToday += rows.PaidCountToday
+	live.PaidAmountToday = addCapped(live.PaidAmountToday, rows.PaidAmountToday)
+	live.StolenCardSigns += rows.StolenCardSigns
+	mergeHabit(live, &rows)
+	return mayLackPayments
+}
+
+// addCapped adds two amounts that are not negative.
+func addCapped(a, b int64) int64 { return a + min(b, math.MaxInt64-a) }
