@@ -24,8 +24,8 @@ type IdentityCheck struct {
 }
 
 // AddIdentityCheck reports an identity check to our nodes. question is the payment that got the
-// advice step_up. The result covers that payment; see docs/integrate/identity.md. Without a
-// transaction ID, it covers all of the payer's payments on the device.
+// advice step_up. The result covers that payment; see docs/integrate/identity.md. A passed
+// check without a transaction ID is refused.
 //
 // If the subjects include a terminal or store but no device, the result is valid for only one
 // payment. question must then also contain the transaction ID, amount and currency. A failed check

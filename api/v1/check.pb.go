@@ -215,8 +215,8 @@ type IdentityCheck struct {
 	Size uint64 `protobuf:"varint,4,opt,name=size,proto3" json:"size,omitempty"`
 	// A passed check clears the payment with this transaction id and currency, up to this amount,
 	// until it is approved. With a device, it also clears for ten minutes one retry under a new
-	// id. For other payments, it waives only the payer's own listings. Without a transaction id, and
-	// before protocol 11, it clears all of the payer's payments on the device.
+	// id. For other payments, it waives only the payer's own listings. Before protocol 11, it clears all
+	// of the payer's payments on the device. A passed check without a transaction id is refused.
 	// A failed check takes the payment that they name out of paid_count_today and paid_amount_today.
 	TransactionId string `protobuf:"bytes,5,opt,name=transaction_id,json=transactionId,proto3" json:"transaction_id,omitempty"`
 	Amount        int64  `protobuf:"varint,6,opt,name=amount,proto3" json:"amount,omitempty"`

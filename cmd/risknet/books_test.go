@@ -186,7 +186,10 @@ func (a *bookedAcquirer) send(node *client.Client, orders []*bookedOrder, times 
 			for _, node := range a.nodes { // otherwise the sibling may learn of it after the retry
 				conn, err := node.Conn(node.Profile().Endpoint)
 				a.Must(err)
-				_, err = apiv1.NewAttestationsClient(conn).AddIdentityCheck(ctx, &apiv1.IdentityCheck{Result: "passed", Subjects: request.Subjects})
+				_, err = apiv1.NewAttestationsClient(conn).AddIdentityCheck(ctx, &apiv1.IdentityCheck{
+					Result: "passed", Subjects: request.Subjects,
+					TransactionId: order.id(), Amount: request.Payment.Amount, Currency: request.Payment.Currency,
+				})
 				a.Must(err)
 			}
 		default:

@@ -27,6 +27,7 @@ type AnswerView struct {
 	Weights        []weightView
 	Rules          []ruleView
 	Appeals        []AppealView
+	HasID          bool   // the check included a transaction id
 	HasDevice      bool   // the check included a device id
 	IsOnePayment   bool   // an identity check covers only this payment, because it has no device id
 	RollbackNotice string // notice about rules that the node rolled back locally
@@ -40,7 +41,7 @@ type AnswerView struct {
 func (a *AnswerView) CanRecordIdentityCheck() bool {
 	_, mustVerify := stored.AmountLimit(a.Answer)
 	isDue := a.Advice == risk.StepUp.String() || mustVerify
-	return isDue && (a.HasDevice || a.IsOnePayment)
+	return isDue && a.HasID && (a.HasDevice || a.IsOnePayment)
 }
 
 type reasonView struct {

@@ -142,10 +142,11 @@ func (h *Handlers) showDecision(pc *web.Page, formErr error) error {
 	}
 	page.Answer = h.NewAnswerView(pc, answer, names)
 	page.Answer.describeLimit(pc, p.GetCurrency())
+	page.Answer.HasID = decision.Payment.GetTransactionId() != ""
 	page.Answer.HasDevice = slices.ContainsFunc(decision.Subjects, func(s *apiv1.Subject) bool {
 		return s.Kind == risk.KindDevice.String()
 	})
-	page.Answer.IsOnePayment = !page.Answer.HasDevice && decision.Payment.GetTransactionId() != "" &&
+	page.Answer.IsOnePayment = !page.Answer.HasDevice && page.Answer.HasID &&
 		decision.Payment.GetAmount() > 0 && decision.Payment.GetCurrency() != "" &&
 		slices.ContainsFunc(decision.Subjects, func(s *apiv1.Subject) bool {
 			return s.Role == risk.RolePayer.String() && s.Kind != risk.KindIP.String()

@@ -141,6 +141,8 @@ func (checks *IdentityChecks) parseExpiry(req *apiv1.IdentityCheck) (int64, erro
 		return 0, rpcerror.Errorf(problem.Invalid, "valid_ms: %d is out of range; an identity check is valid for at most 24 hours (%d ms)", req.ValidMs, maxIdentityValidityMillis)
 	case req.Result == "failed":
 		return 0, nil
+	case serving.UsableTransactionID(req.TransactionId) == "":
+		return 0, rpcerror.Errorf(problem.Invalid, "transaction_id: the id is missing or does not identify a payment; a passed identity check belongs to one payment, so specify the id of the payment that got step_up")
 	case req.ValidMs == 0:
 		req.ValidMs = maxIdentityValidityMillis
 	}

@@ -46,13 +46,15 @@ func TestIdentityCheckNeedsPayerAndDevice(t *testing.T) {
 		wantChanged bool
 		wantError   string
 	}{
-		{"no device", &apiv1.IdentityCheck{Result: "passed", Subjects: payerAndDevice[:1]}, false, "subjects: no device was specified"},
-		{"no payer", &apiv1.IdentityCheck{Result: "passed", Subjects: payerAndDevice[1:]}, false, "subjects: no payer was specified"},
-		{"a placeholder", &apiv1.IdentityCheck{Result: "passed", Subjects: []*apiv1.Subject{phone, {Kind: "device", Value: "unknown"}}}, false, "is a placeholder"},
+		{"no device", &apiv1.IdentityCheck{Result: "passed", TransactionId: "T-1", Subjects: payerAndDevice[:1]}, false, "subjects: no device was specified"},
+		{"no payer", &apiv1.IdentityCheck{Result: "passed", TransactionId: "T-1", Subjects: payerAndDevice[1:]}, false, "subjects: no payer was specified"},
+		{"a placeholder", &apiv1.IdentityCheck{Result: "passed", TransactionId: "T-1", Subjects: []*apiv1.Subject{phone, {Kind: "device", Value: "unknown"}}}, false, "is a placeholder"},
+		{"no id", &apiv1.IdentityCheck{Result: "passed", Subjects: payerAndDevice}, false, "transaction_id: "},
+		{"a placeholder id", &apiv1.IdentityCheck{Result: "passed", TransactionId: "null", Subjects: payerAndDevice}, false, "transaction_id: "},
 		{"no result", &apiv1.IdentityCheck{Subjects: payerAndDevice}, false, "result: "},
-		{"more than a day", &apiv1.IdentityCheck{Result: "passed", Subjects: payerAndDevice, ValidMs: 25 * 3_600_000}, false, "valid_ms: "},
+		{"more than a day", &apiv1.IdentityCheck{Result: "passed", TransactionId: "T-1", Subjects: payerAndDevice, ValidMs: 25 * 3_600_000}, false, "valid_ms: "},
 		{"a failure without an earlier success", &apiv1.IdentityCheck{Result: "failed", Subjects: payerAndDevice}, false, ""},
-		{"a successful identity check", &apiv1.IdentityCheck{Result: "passed", Subjects: payerAndDevice, ValidMs: 3_600_000}, true, ""},
+		{"a successful identity check", &apiv1.IdentityCheck{Result: "passed", TransactionId: "T-1", Subjects: payerAndDevice, ValidMs: 3_600_000}, true, ""},
 		{"a failed identity check after a successful one", &apiv1.IdentityCheck{Result: "failed", Subjects: payerAndDevice}, true, ""},
 	} {
 		response, err := node.identities.AddIdentityCheck(t.Context(), c.req)

@@ -146,7 +146,6 @@ func TestIdentityCheckCoversItsPayment(t *testing.T) {
 		"a clock that is behind":    "passed, -1m, fraud id=9, step_up, -1m, passed, allow",
 		"only a transaction id":     "passed shop= currency= no-amount, allow, step_up id=2",
 		"no payee":                  "passed shop=, allow, step_up more, step_up id=2, allow id=2 shop=",
-		"no transaction id":         "passed id=, approved, fraud, allow id=2 shop=b more, 1s, failed id=, step_up",
 	} {
 		t.Run(name, func(t *testing.T) {
 			node := newTestNode(t)

@@ -52,14 +52,11 @@ and --currency. Use --subject for the device and every identifier of the payer a
 identity check clears this payment up to this amount. For other payments on the device, it waives only
 the payer's own listings, for up to 24 hours. Nodes of other institutions do not learn the result.
 
-Without --transaction-id, the identity check clears every payment by this payer on this device,
-whatever its amount and payee. This is not recommended.
-
 A passed identity check does not change advice that is stricter than step_up. A node can also advise
 step_up again if a new listing appears, or if the node's data is out of date. If you record a failed
 identity check, it cancels all earlier identity checks on that device.
 
-With --transaction-id, the device is optional. Without a device, as at a terminal or in a store, the
+The device is optional. Without a device, as at a terminal or in a store, the
 identity check is valid only for this payment. Approving the payment ends its identity check.
 
 A merchant that fails an inspection is put on the network's watch list. This listing expires 30 days
@@ -168,11 +165,8 @@ func addIdentityCheck(cmd *cobra.Command, o *attestOptions) error {
 		out := identityCheckJSON{Changed: answer.Changed, ExpiresAt: cli.TimeText(answer.ExpiresAtMs)}
 		return cli.Emit(cmd, out, func(w io.Writer) {
 			switch {
-			case passed && o.transaction != "":
-				cli.Printf(w, "this payer needs no further identity check for this payment until %s\n",
-					cli.LocalTime(answer.ExpiresAtMs))
 			case passed:
-				cli.Printf(w, "this payer needs no further identity check on this device until %s\n",
+				cli.Printf(w, "this payer needs no further identity check for this payment until %s\n",
 					cli.LocalTime(answer.ExpiresAtMs))
 			case answer.Changed:
 				fmt.Fprintln(w, cli.Tr("the earlier identity check is no longer valid: this payer needs a new one"))
@@ -190,15 +184,14 @@ func (o *attestOptions) buildQuery(passed bool) (*client.Question, error) {
 	if len(o.subjects) == 0 {
 		return nil, cli.Usagef("subject: no subject was given; specify the payer and the device, such as --subject payer.phone=13800138000 --subject device=…")
 	}
+	if passed && o.transaction == "" {
+		return nil, cli.Usagef("transaction-id: required for a passed identity check; add the id of the payment that got step_up")
+	}
 	query := &client.Question{}
 	for _, text := range o.subjects {
 		field, value, ok := strings.Cut(text, "=")
 		if !ok || value == "" || !isSubjectField(field) {
 			return nil, cli.Usagef("subject: %q is not KIND=VALUE; use a form such as payer.phone=13800138000", field)
-		}
-		isDevice := field == "device" || field == "payer.device"
-		if passed && isDevice && o.transaction == "" && (o.currency != "" || o.amount != 0) {
-			return nil, cli.Usagef("transaction-id: required with --amount and --currency; add the id of the payment that the identity check is for")
 		}
 		if err := query.Set(field, value); err != nil {
 			return nil, problem.Usage.Wrap(err)
