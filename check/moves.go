@@ -74,9 +74,13 @@ func (w *workspace) setVelocity(q *Query) {
 	mayLackPayments := false
 	for i := range w.countedSubjects {
 		s := &w.countedSubjects[i]
-		mayLackPayments = w.readCounters(d.store, s, &m) || mayLackPayments
+		hasLost := w.readCounters(d.store, s, &m)
 		if w.store != d.store && w.store != nil {
 			mayLackPayments = w.addFileRows(s, &m) || mayLackPayments
+		}
+		if hasLost {
+			mayLackPayments = true
+			w.addUpperFacts(d.store, s, &m)
 		}
 		w.mergeFacts(s, &m)
 	}
@@ -104,6 +108,7 @@ func (w *workspace) resetVelocity() {
 		w.facts.ByKind[bits.TrailingZeros32(kinds)].Moves = rules.Velocity{}
 	}
 	w.countedFacts, w.countedSubjects = rules.FilledSubjects{}, w.countedSubjects[:0]
+	w.upper = w.upper[:0]
 }
 
 func (w *workspace) warmCounters(store *counters.Store) {

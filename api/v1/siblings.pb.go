@@ -188,8 +188,10 @@ func (*CopyNowResponse) Descriptor() ([]byte, []int) {
 type FollowPaymentsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// From the last response that the caller has applied outside a copy. Zero if there was none.
-	Feed          uint64 `protobuf:"fixed64,1,opt,name=feed,proto3" json:"feed,omitempty"`
-	Position      uint64 `protobuf:"varint,2,opt,name=position,proto3" json:"position,omitempty"`
+	Feed     uint64 `protobuf:"fixed64,1,opt,name=feed,proto3" json:"feed,omitempty"`
+	Position uint64 `protobuf:"varint,2,opt,name=position,proto3" json:"position,omitempty"`
+	// A copy may include the bounds of evicted payments. Nodes up to v0.9.0 cannot load them.
+	AcceptsBounds bool `protobuf:"varint,3,opt,name=accepts_bounds,json=acceptsBounds,proto3" json:"accepts_bounds,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -236,6 +238,13 @@ func (x *FollowPaymentsRequest) GetPosition() uint64 {
 		return x.Position
 	}
 	return 0
+}
+
+func (x *FollowPaymentsRequest) GetAcceptsBounds() bool {
+	if x != nil {
+		return x.AcceptsBounds
+	}
+	return false
 }
 
 type FollowPaymentsResponse struct {
@@ -339,10 +348,11 @@ const file_risknet_v1_siblings_proto_rawDesc = "" +
 	"\vunconfirmed\x18\x01 \x01(\bR\vunconfirmed\"$\n" +
 	"\x0eCopyNowRequest\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\"\x11\n" +
-	"\x0fCopyNowResponse\"G\n" +
+	"\x0fCopyNowResponse\"n\n" +
 	"\x15FollowPaymentsRequest\x12\x12\n" +
 	"\x04feed\x18\x01 \x01(\x06R\x04feed\x12\x1a\n" +
-	"\bposition\x18\x02 \x01(\x04R\bposition\"\xad\x01\n" +
+	"\bposition\x18\x02 \x01(\x04R\bposition\x12%\n" +
+	"\x0eaccepts_bounds\x18\x03 \x01(\bR\racceptsBounds\"\xad\x01\n" +
 	"\x16FollowPaymentsResponse\x12\x12\n" +
 	"\x04feed\x18\x01 \x01(\x06R\x04feed\x12\x1a\n" +
 	"\bposition\x18\x02 \x01(\x04R\bposition\x12\x1a\n" +

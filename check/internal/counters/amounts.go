@@ -48,6 +48,8 @@ func (s *Store) changeAmount(sh *shard, p *Payment, earlier *countedPayment, old
 		b.addDifference(p, earlier.countedAt(p), p.Amount-old, m.isPaid())
 	} else if e := s.touchOwnRecent(sh, p, earlier); e != nil {
 		e.amount = p.Amount
+	} else if at := earlier.countedAt(p); at <= sh.lostUntil { // it was evicted with the old amount
+		s.keepBound(sh, &recentPayment{subject: p.Subject, at: at, amount: p.Amount - old, currency: p.Currency, isPaid: m.isPaid()}, p)
 	}
 	return true
 }

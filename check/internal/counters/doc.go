@@ -10,7 +10,7 @@
 //
 //   - the counts (subjects.go). A subject's payments lie together in a block (blocks.go), which is exact in every
 //     window (recent.go). A busy subject gets buckets instead (promote.go, busy.go). The oldest payments make room
-//     for new ones (evict.go).
+//     for new ones (evict.go), and leave an upper bound of their sums (lost.go).
 //   - a habit for each subject and currency (habits.go)
 //
 // Two more tables recognise repeated checks. One tells the payments with the same transaction id apart

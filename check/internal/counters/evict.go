@@ -3,6 +3,7 @@ package counters
 import "slices"
 
 // A full shard drops its oldest payments, whoever made them. So the memory covers the same time for all subjects.
+// What rules still need of them is kept as an upper bound; see lost.go.
 //
 // Blocks are not in the order of time. Eviction therefore runs in sweeps: it chooses a cutoff from a sample, and then
 // visits a few pages whenever memory is needed. No payment after the cutoff is ever dropped.
@@ -34,10 +35,26 @@ func (s *Store) fitMemory(sh *shard, p *Payment) {
 		if t.eviction.step == 0 {
 			t.eviction.cutoff = t.chooseCutoff(p, s.loads.Load() != 0)
 		}
-		sh.noteLoss(t.sweep(p.Now), p.Now)
+		s.sweep(sh, p)
+		if t.eviction.step == 0 && sh.lost != nil && s.loads.Load() == 0 {
+			s.finishSweep(sh, p)
+		}
 	}
 	if t.sparse != 0 {
 		t.compact()
+	}
+}
+
+// finishSweep evicts the payments whose blocks have moved past the sweep. The sketches then cover all up to its cutoff.
+func (s *Store) finishSweep(sh *shard, p *Payment) {
+	for range sweepSteps {
+		s.sweep(sh, p)
+	}
+	for i := range sh.lost {
+		sh.lost[i].dropExpired(s.boundsAt(p.Now).earliest)
+		if len(sh.lost[i].sketches) > 0 {
+			s.touchLost(sh, i).coveredUntil = min(sh.counts.eviction.cutoff, p.Now-1)
+		}
 	}
 }
 
@@ -91,9 +108,10 @@ func (t *subjectTable) sampleTimes(times []int64, now int64) []int64 {
 	return times
 }
 
-// sweep takes one step, and returns the time of the newest payment that it has dropped. It visits the same share of
-// each class, so that the freed blocks have the sizes that new payments need.
-func (t *subjectTable) sweep(now int64) (newestDropped int64) {
+// sweep takes one step. It visits the same share of each class, so that the freed blocks have the sizes that new
+// payments need.
+func (s *Store) sweep(sh *shard, p *Payment) {
+	t, now, newestDropped := &sh.counts, p.Now, int64(0)
 	cutoff, step := t.eviction.cutoff, t.eviction.step
 	t.eviction.step = (step + 1) % sweepSteps
 	for c := smallestClass; c <= largestClass; c++ {
@@ -104,6 +122,9 @@ func (t *subjectTable) sweep(now int64) (newestDropped int64) {
 				}
 			}
 			for _, b := range t.blocksIn(c, page) {
+				if cutoff > now-p.neededHistory() {
+					s.keepBounds(sh, b, p)
+				}
 				newestDropped = max(newestDropped, t.trim(b, cutoff+1, now+maxClockError))
 			}
 		}
@@ -114,10 +135,20 @@ func (t *subjectTable) sweep(now int64) (newestDropped int64) {
 		}
 		if b := t.pool.at(r); b.buckets().last <= cutoff {
 			newestDropped = max(newestDropped, b.buckets().last)
+			s.keepBusyBound(sh, b.subject, &b.buckets().totals, p)
 			t.remove(b)
 		}
 	}
-	return newestDropped
+	sh.noteLoss(newestDropped, now)
+}
+
+// keepBounds calls keepBound for the payments of a block that the sweep evicts.
+func (s *Store) keepBounds(sh *shard, b *block, p *Payment) {
+	for _, entry := range b.entries() {
+		if e := entry.unpack(b.subject); e.at <= sh.counts.eviction.cutoff {
+			s.keepBound(sh, &e, p)
+		}
+	}
 }
 
 func shareOfStep[T any](all []T, step int) []T {

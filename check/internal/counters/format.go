@@ -45,11 +45,20 @@ import (
 //	uvarint  count
 //	uvarint  sum, as a byte-reversed float64, so that common values are short
 //	uvarint  sum of squares, in the same form
+//
+// Type 8 has for each [lostSketch]
+//
+//	uvarint, uvarint  number of parts in the store, and index of its part
+//	varint            the part's coveredUntil
+//	1                 measure
+//	varint, varint    expiry, and time of the newest payment
+//	2                 each cell
 const (
 	paymentsPortion = 4
 	recentPortion   = 5
 	busyPortion     = 6
 	habitsPortion   = 7
+	lostPortion     = 8
 
 	setsOfAttempts = 0
 )

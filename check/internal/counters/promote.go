@@ -81,6 +81,7 @@ func (s *Store) mergeBusy(sh *shard, subject uint64, other *busySubject, p *Paym
 	}
 	if b == nil {
 		raise(&s.lostEarlier, min(p.Now, other.last))
+		s.keepBusyBound(sh, subject, &other.totals, p)
 		return
 	}
 	b.merge(&other.totals)

@@ -98,6 +98,8 @@ func (r *Restorer) addRecord(in *reader, portionType byte, savedAt int64) {
 		if h := in.habit(); !in.failed {
 			r.addHabit(h)
 		}
+	case lostPortion:
+		r.addLost(in)
 	case legacySubjectsPortion:
 		r.addLegacySubject(in, savedAt)
 	case legacyHabitsPortion:
@@ -150,9 +152,11 @@ func (r *Restorer) addRecent(e *recentPayment) {
 		s.touchEntry(sh, b, known)
 	}
 	switch {
+	case known == nil && s.isCovered(sh, e.subject, e.at):
 	case known == nil && e.at > sh.lostUntil:
 		s.list(sh, e, &r.clock)
 	case known == nil:
+		s.keepBound(sh, e, &r.clock)
 	case e.isApproved && !known.isApproved():
 		known.setState(true, true)
 		known.amount = e.amount
@@ -172,6 +176,9 @@ func (r *Restorer) addBusy(subject uint64, saved *busySubject) {
 	s := r.store
 	sh := s.lock(subject)
 	defer sh.mu.Unlock()
+	if s.isCovered(sh, subject, saved.last) {
+		return
+	}
 	if r.isCopy {
 		s.mergeBusy(sh, subject, saved, &r.clock)
 		return
@@ -184,6 +191,7 @@ func (r *Restorer) addBusy(subject uint64, saved *busySubject) {
 	b := s.promote(sh, subject, &r.clock)
 	if b == nil {
 		raise(&s.lostEarlier, min(r.clock.Now, saved.last))
+		s.keepBusyBound(sh, subject, &saved.totals, &r.clock)
 		return
 	}
 	b.totals, b.parties = saved.totals, saved.parties

@@ -9,9 +9,9 @@ import (
 	"github.com/risknet/risknet/internal/sys/prefetch"
 )
 
-// The tables are saved in groups, which are ranges of entries. The groups of the lists come first,
-// then those of busy subjects, of habits, of attempts, and of the tables of payments. Lists must precede busy
-// subjects: a subject that moves between them during a pass over all groups is then saved at least once.
+// The tables are saved in groups, which are ranges of entries. The bounds of evicted payments come first, because
+// they say which payments a copy skips. Then come lists, busy subjects, habits, attempts, and the tables of payments.
+// Lists must precede busy subjects: a subject that moves between them during a pass over all groups is then saved at least once.
 const (
 	maxHeadsPerGroup = 1024
 	busyPerGroup     = 4
@@ -55,7 +55,8 @@ func (b dirtyBits) take(index int) bool {
 type table int
 
 const (
-	ofRecent table = iota
+	ofLost table = iota
+	ofRecent
 	ofBusy
 	ofHabits
 	ofAttempts
@@ -68,6 +69,8 @@ const (
 // groupsPerShard returns the number of groups that a table has in each shard.
 func (s *Store) groupsPerShard(t table) int {
 	switch t {
+	case ofLost:
+		return divideUp(s.limits.lostParts, lostPartsPerGroup)
 	case ofRecent:
 		return s.limits.groups
 	case ofBusy:
@@ -179,7 +182,7 @@ type portionWriter struct {
 func (w *portionWriter) isFull() bool { return len(w.data)-w.start >= fullPortion }
 
 // portionTypes has the first byte of a portion for each table of a shard.
-var portionTypes = [...]byte{ofRecent: recentPortion, ofBusy: busyPortion, ofHabits: habitsPortion}
+var portionTypes = [...]byte{ofLost: lostPortion, ofRecent: recentPortion, ofBusy: busyPortion, ofHabits: habitsPortion}
 
 func (s *Store) appendPortion(w *portionWriter, from, to int) (portion []byte, next int) {
 	t := tables - 1
@@ -227,6 +230,10 @@ func (s *Store) writeGroup(w *portionWriter, t table, index int) {
 	sh, group := &s.shards[index/s.groupsPerShard(t)], index%s.groupsPerShard(t)
 	sh.mu.Lock()
 	defer sh.mu.Unlock()
+	if t == ofLost {
+		s.writeLostGroup(w, sh, group)
+		return
+	}
 	if t == ofBusy {
 		for i := group * busyPerGroup; i < min((group+1)*busyPerGroup, len(sh.counts.busy)); i++ {
 			if r := sh.counts.busy[i]; r != 0 {

@@ -44,12 +44,13 @@ func (s *Store) writeListGroup(w *portionWriter, group int) (isFinished bool) {
 	if !w.isCopy && !isResumed && !s.changed.take(group) && !w.isWhole {
 		return true
 	}
-	sh := &s.shards[group/s.limits.groups]
+	index := group - s.firstGroups[ofRecent]
+	sh := &s.shards[index/s.limits.groups]
 	sh.mu.Lock()
 	defer sh.mu.Unlock()
-	w.writeLoss(sh, max(sh.lostUntil, s.lostEarlier.Load()), w.isWhole && group%s.limits.groups == 0)
+	w.writeLoss(sh, max(sh.lostUntil, s.lostEarlier.Load()), w.isWhole && index%s.limits.groups == 0)
 	perGroup := len(sh.counts.heads) / s.limits.groups
-	isFinished = w.writeChains(&sh.counts, sh.counts.heads[group%s.limits.groups*perGroup:][:perGroup])
+	isFinished = w.writeChains(&sh.counts, sh.counts.heads[index%s.limits.groups*perGroup:][:perGroup])
 	sh.counts.compact()
 	if !isFinished && !w.isCopy {
 		s.unfinished.Store(&unfinishedGroup{group, w.cursor, w.isWhole})

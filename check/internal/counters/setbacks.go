@@ -17,7 +17,7 @@ func (p *Payment) asSetback(kind rules.Setback) Payment {
 	}
 	setback := Payment{
 		Subject: derive(p.Subject), Former: derive(p.Former), Now: p.Now, At: p.At,
-		Windows: p.Windows, IsPast: p.IsPast,
+		Windows: p.Windows, UTCOffsetMinutes: p.UTCOffsetMinutes, IsPast: p.IsPast,
 		IsDenied: true, // so it is in no habit, and is not paid
 	}
 	if p.Key != 0 {

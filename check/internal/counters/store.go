@@ -45,6 +45,7 @@ type limits struct {
 	bytes         int // for blocks
 	groups, heads int // of the subjectTable
 	busy, habits  int
+	lostParts     int
 }
 
 // shard holds everything about some of the subjects.
@@ -57,6 +58,7 @@ type shard struct {
 	traffic   Traffic
 	habits    habitTable
 	counts    subjectTable
+	lost      []lostPart // nil until a payment is evicted that a rule needs
 
 	savedLostUntil int64
 }
@@ -76,6 +78,7 @@ func newLimits(bytes int) (l limits) {
 	l.heads = l.groups * min(maxHeadsPerGroup, 1<<(bits.Len(uint(blocks))-1))
 	l.bytes = blocks*bytesPerSmallestBlock - l.heads*headBytes
 	l.busy = minBusy + l.bytes*3/4/pageBytes
+	l.lostParts = max(1, bytes/bytesPerLostPart)
 	return l
 }
 
@@ -270,6 +273,8 @@ func (s *Store) setMarks(sh *shard, p *Payment, earlier *countedPayment, next ma
 		}
 	} else if e := s.touchOwnRecent(sh, p, earlier); e != nil {
 		e.setState(next.isPaid(), next.isApproved())
+	} else if next.isPaid() && !old.isPaid() && at <= sh.lostUntil { // it was evicted as unpaid
+		s.keepPaid(sh, &recentPayment{subject: p.Subject, at: at, amount: p.Amount, currency: p.Currency}, 1, p)
 	}
 	return true
 }

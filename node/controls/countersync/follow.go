@@ -184,7 +184,7 @@ func (f *follower) follow(ctx context.Context) error {
 	defer cancel()
 	silence := time.AfterFunc(maxSilence, cancel)
 	defer silence.Stop()
-	stream, err := apiv1.NewSiblingsClient(conn).FollowPayments(ctx, &apiv1.FollowPaymentsRequest{Feed: f.feed, Position: f.position})
+	stream, err := apiv1.NewSiblingsClient(conn).FollowPayments(ctx, &apiv1.FollowPaymentsRequest{Feed: f.feed, Position: f.position, AcceptsBounds: true})
 	if err != nil {
 		return err
 	}
