@@ -207,8 +207,8 @@ func TestOnlyLimitsStopPaymentsWhileCountersLoad(t *testing.T) {
 		}
 		restorer.Done()
 		d.SetIncomplete(true)
-		if v := q.FinalVerdict(mustCheck(t, c, q)); v.Advice != risk.Allow || v.Stale || hasNote(v, restoringNote()) {
-			t.Errorf("%s: got %+v, although only a sibling's counters are missing", rule, v)
+		if v := q.FinalVerdict(mustCheck(t, c, q)); v.Advice != want || v.Stale != (want == risk.StepUp) || !hasNote(v, incompleteNote()) {
+			t.Errorf("%s: got %+v while copying, want %s and a reason", rule, v, want)
 		}
 	}
 }

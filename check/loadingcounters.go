@@ -7,10 +7,9 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// addLoadingReason says that the saved counters are still being loaded. If a limit depends on them, the payer could
+// addLoadingReason says that the counters are still being loaded or copied. If a limit depends on them, the payer could
 // spend it twice. The verdict is then stale, so that the client asks another node or stops the payment.
-func (w *workspace) addLoadingReason() {
-	note := restoringNote()
+func (w *workspace) addLoadingReason(note *Note) {
 	if !w.readsLimit() {
 		w.addNote(note)
 		return

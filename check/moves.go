@@ -137,9 +137,9 @@ func (w *workspace) readsCounters(program *rules.Program) bool {
 // addCounterNotes adds the reasons why the counts may be too low.
 func (w *workspace) addCounterNotes(d *VelocityCounters) {
 	if d.isRestoring.Load() {
-		w.addLoadingReason()
+		w.addLoadingReason(restoringNote())
 	} else if d.isIncomplete.Load() {
-		w.addNote(incompleteNote())
+		w.addLoadingReason(incompleteNote())
 	}
 }
 

@@ -91,5 +91,5 @@ func (c *CountersCopy) Add(portion []byte, madeAt int64) error {
 func (c *CountersCopy) Done() { c.loader.Done() }
 
 // SetIncomplete sets whether answers that depend on counters say that payments of the institution's
-// other nodes are missing.
+// other nodes are missing. They are then stale if they depend on a limit.
 func (d *VelocityCounters) SetIncomplete(isIncomplete bool) { d.isIncomplete.Store(isIncomplete) }

@@ -29,7 +29,7 @@ const countingRules = `
 name: counting
 on_error: {pre: step_up, in: step_up, post: observe}
 rules:
-  - {id: many, phase: in, when: payer.count_24h < 0, advice: limit, reason: {en: a, zh: 一}}
+  - {id: many, phase: in, when: payer.count_24h < 0, advice: observe, reason: {en: a, zh: 一}}
 `
 
 type emptyState struct{}
