@@ -23,22 +23,27 @@ func (x *Decision) Authorization() *PaymentOutcome {
 }
 
 // LastFinding returns the latest finding about the payment (charged_back, confirmed_fraud or
-// confirmed_good), or nil. A chargeback does not replace confirmed_fraud.
-func (x *Decision) LastFinding() (finding *PaymentOutcome) {
+// confirmed_good), or nil. A chargeback does not replace confirmed_fraud, and ends with dispute_won.
+func (x *Decision) LastFinding() *PaymentOutcome { return x.standing().Finding }
+
+func (x *Decision) standing() (s outcome.Standing[*PaymentOutcome]) {
 	for _, o := range x.GetOutcomes() {
-		if outcome.Parse(o.Result).Replaces(outcome.Parse(finding.GetResult())) {
-			finding = o
-		}
+		s.Add(o, outcome.Parse(o.Result))
 	}
-	return finding
+	return s
 }
 
-// HasOutcome reports whether result is the payment's authorization outcome or its latest finding.
-// A confirmed fraud that was charged back has both findings.
+// HasOutcome reports whether result is the payment's authorization outcome, its latest finding, or the last step of its
+// dispute. A confirmed fraud that was charged back has both findings.
 func (x *Decision) HasOutcome(result string) bool {
-	finding := x.LastFinding().GetResult()
-	if outcome.Parse(result) == outcome.ChargedBack && outcome.Parse(finding).IsFraud() {
-		return slices.ContainsFunc(x.Outcomes, func(o *PaymentOutcome) bool { return o.Result == result })
+	s := x.standing()
+	finding := outcome.Parse(s.Finding.GetResult())
+	switch wanted := outcome.Parse(result); wanted {
+	case outcome.ChargedBack:
+		return s.Dispute == wanted && finding.IsFraud()
+	case outcome.DisputeWon:
+		return s.Dispute == wanted
+	default:
+		return wanted != outcome.None && (x.Authorization().GetResult() == result || finding == wanted)
 	}
-	return result != "" && (x.Authorization().GetResult() == result || finding == result)
 }

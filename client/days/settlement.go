@@ -84,9 +84,11 @@ func (s *SettlementReader) ReadPayments(rows *client.RowReader) error {
 	}
 	rows.SetDefaultUnit(string(unit))
 	rows.Peek() // look ahead to detect the order of day and month
+	var heldBack refundStates
 	for {
 		row, err := rows.Next()
 		if errors.Is(err, io.EOF) {
+			s.addRefundStates(&heldBack, rows.Columns, unit)
 			return nil
 		}
 		if err != nil {
@@ -98,7 +100,7 @@ func (s *SettlementReader) ReadPayments(rows *client.RowReader) error {
 		s.Read++
 		if row.Fault != "" {
 			err = row.Err()
-		} else {
+		} else if !heldBack.take(rows.Columns, &row) {
 			err = s.add(rows.Columns, &row, unit)
 		}
 		if err != nil {
@@ -155,7 +157,7 @@ func (s *SettlementReader) add(columns []client.Column, row *client.Row, unit cl
 				err = q.Set("time", text)
 			}
 		case "result":
-			result, err = parseSettlementResult(text)
+			result, err = parseSettlementResult(c, text)
 		case "transaction_id":
 			if text, err = listfile.ParseOrderNumber(text); err == nil {
 				err = q.Set(c.Field, text)
@@ -263,8 +265,8 @@ func (s *SettlementReader) setAmount(q *client.Question) error {
 }
 
 // parseSettlementResult parses a payment's result. A payment that was later refunded counts as approved.
-func parseSettlementResult(text string) (string, error) {
-	switch word := listfile.ParsePaymentResult(text); word {
+func parseSettlementResult(c client.Column, text string) (string, error) {
+	switch c.PaymentResult(text) {
 	case "refunded":
 		return "approved", nil
 	case "unpaid":

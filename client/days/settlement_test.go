@@ -39,6 +39,10 @@ func TestSettlementFilesAreRead(t *testing.T) {
 		{name: "an amount with three decimals", file: "time,交易金额(元)\n" + paidAt + ",0.305", want: "line 2: amount: "},
 		{name: "payments that were refunded or closed later", file: "time,amount,result\n" + paidAt + ",100,已退款\n" + paidAt + ",100,退款成功\n" + paidAt + ",100,已关闭", want: "other  domestic  CNY 1 100"},
 		{name: "a status column as the result", file: "time,amount,交易状态\n" + paidAt + ",100,支付成功\n" + paidAt + ",100,未支付\n" + paidAt + ",100,TRADE_CLOSED\n" + paidAt + ",100,NOTPAY", want: "other  domestic  CNY 1 100"},
+		{name: "REFUND in a table of orders", file: "订单号,time,amount,trade_state\nA," + paidAt + ",100,REFUND\nB," + paidAt + ",100,SUCCESS\nC," + paidAt + ",100,ACCEPT", want: "other  domestic  CNY 2 200"},
+		{name: "REFUND without an amount in a bill", file: "订单号,time,amount,trade_state\nA," + paidAt + ",0,REFUND\nB," + paidAt + ",100,SUCCESS\nC," + paidAt + ",30,REFUND", want: "other  domestic  CNY 1 100"},
+		{name: "REFUND before its order in a bill", file: "订单号,time,amount,trade_state\nB," + paidAt + ",30,REFUND\nB," + paidAt + ",100,SUCCESS\nC," + paidAt + ",30,REFUND", want: "other  domestic  CNY 1 100"},
+		{name: "ACCEPT as a gateway's result", file: "time,amount,result\n" + paidAt + ",100,ACCEPT", want: "other  domestic  CNY 1 100"},
 		{name: "refund types are skipped", file: "time,amount,交易类型\n" + paidAt + ",100,消费\n" + paidAt + ",100,退款\n" + paidAt + ",100,Partial Refund\n" + paidAt + ",100,消费撤销\n" + paidAt + ",-100,Reversal", want: "other  domestic  CNY 1 100"},
 		{name: "two columns of types", file: "time,amount,交易类型,业务类型\n" + paidAt + ",100,JSAPI,交易\n" + paidAt + ",100,JSAPI,退款", want: "other  domestic  CNY 1 100"},
 

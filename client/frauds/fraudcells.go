@@ -123,9 +123,9 @@ func (c *paymentCells) isDisputed(row *client.Row) bool {
 
 // statusOf returns what a row's status says about the money.
 func (c *paymentCells) statusOf(row *client.Row) payers.Status {
-	for _, field := range statusFields {
-		if text := c.text(row, field); text != "" {
-			if result := listfile.ParsePaymentResult(text); result == paymentoutcome.Declined.String() || result == "unpaid" {
+	for i, column := range c.columns {
+		if text := row.Cells[i]; text != "" && slices.Contains(statusFields, column.Field) {
+			if result := column.PaymentResult(text); result == paymentoutcome.Declined.String() || result == "unpaid" {
 				return payers.UnpaidStatus(text)
 			}
 		}

@@ -138,7 +138,7 @@ func (r *RowReader) readObject(row *Row, text string) (keep bool) {
 			otherKeys = append(otherKeys, key)
 		}
 	}
-	if r.isOutcomes && r.skipIfOtherKeyIsDispute(object, otherKeys, r.isAboutChargeback(func(col int) string { return fields[col] })) {
+	if r.isOutcomes && r.skipIfOtherKeyIsDispute(row, object, otherKeys, r.isAboutChargeback(func(col int) string { return fields[col] })) {
 		return false
 	}
 	unknownKey := ""

@@ -95,18 +95,6 @@ func TestTheInstitutionsCodeCompletesOneParty(t *testing.T) {
 	}
 }
 
-func TestWonDisputesAreNoOutcomes(t *testing.T) {
-	o := RowOptions{Format: FormatCSV, Fields: []string{"transaction_id", "decision_id", "result"}}
-	got := describeRows("transaction_id,Record Type\nT-1,Chargeback\nT-2,ChargebackReversed\nT-3,PREARBITRATION_WON\n", o, "Record Type=result")
-	if !slices.Equal(got, []string{"Chargeback T-1"}) {
-		t.Errorf("got %q", got)
-	}
-	got = describeRows("transaction_id,Record Type\nT-1,Chargeback\nT-2,ChargebackReversed\n", o)
-	if !slices.Equal(got, []string{"T-1"}) {
-		t.Errorf("with one result for all rows: got %q", got)
-	}
-}
-
 func TestOpenChargebacksAreSkipped(t *testing.T) {
 	const disputes = "T-1,lost\nT-2,needs_response\nT-3,Under review\nT-4,warning_needs_response\nT-5,WARNING_UNDER_REVIEW\nT-6,已扣款\n"
 	for _, c := range []struct {

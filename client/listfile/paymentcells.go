@@ -8,6 +8,7 @@ import (
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/risk/mask"
+	"github.com/risknet/risknet/risk/token"
 )
 
 // SplitAmount splits an amount such as 1,250,000 or 12,500.00 into its whole part and its decimals.
@@ -46,11 +47,21 @@ var TypeFields = []Field{
 	{Name: TransactionType, Titles: "交易类型 type trade_type"}, {Name: BusinessType, Titles: "业务类型"},
 }
 
-// refundResults are the statuses of a refund transaction, as opposed to the payment that it
-// refunds.
-// WeChat Pay's bills mark such rows with REFUND and REVOKED.
+var typeTitles = RowOptions{}.WithFields(TypeFields).Titles
+
+// refundResults are the statuses of a refund transaction, as opposed to the payment that it refunds.
 var refundResults = regexp.MustCompile(`^(?:(?:退款|退货|冲正)(?:成功|完成|中|处理中|失败|关闭)?|撤销成功|revoked|reversal` +
-	`|refund_?(?:success|succeeded|successful|completed|processing|pending|failed|closed?)?)$`)
+	`|refund_?(?:success|succeeded|successful|completed|processing|pending|failed|closed?))$`)
+
+// HasRefundState reports whether a row's status is WeChat Pay's REFUND. In a table of orders, that is a paid order with
+// a refund of any amount. In a bill, it is the refund's own row, whose amount is zero.
+func HasRefundState(columns []Column, row *Row) bool {
+	return strings.EqualFold(CellByField(columns, row, "result"), "refund") || strings.EqualFold(CellByField(columns, row, PaymentStatus), "refund")
+}
+
+func isZeroOrNegative(amount string) bool {
+	return strings.Contains(amount, "-") || !strings.ContainsAny(amount, "123456789")
+}
 
 // IsRefundRow reports whether the type or the status of a row marks it as a refund or reversal.
 func IsRefundRow(columns []Column, row *Row) bool {
@@ -60,6 +71,8 @@ func IsRefundRow(columns []Column, row *Row) bool {
 		case IsTypeField(c.Field) && IsRefundType(text):
 			return true
 		case (c.Field == "result" || c.Field == PaymentStatus) && refundResults.MatchString(risk.FoldWord(text)):
+			return true
+		case strings.HasPrefix(c.Field, "amount") && isZeroOrNegative(text) && HasRefundState(columns, row):
 			return true
 		}
 	}

@@ -2,6 +2,7 @@ package listfile
 
 import (
 	"cmp"
+	"regexp"
 	"strings"
 
 	"golang.org/x/text/unicode/norm"
@@ -66,18 +67,31 @@ var gatewayResults = wordMap(map[string]string{
 	"confirmed_good": "legit nonfraud nofraud notfraud",
 	"unpaid":         "expired unpaid waitbuyerpay userpaying revoked 待付款 未付款 等待买家付款 支付中 用户支付中 超时关闭 订单关闭 已过期 已冲正",
 	"refunded":       "refundedexternally",
+	"dispute_won": "chargebackreversed chargebackreversal chargebackwon disputewon won prearbitrationwon schemearbitrationwon " +
+		"issuerresponsetimeframeexpired 拒付撤销 拒付已撤销 抗辩成功",
 })
 
 // squeezeWord makes SentForSettle and sent_for_settle the same word.
 func squeezeWord(text string) string { return strings.ReplaceAll(foldWord(text), "_", "") }
 
 // ParsePaymentResult returns the canonical payment result: approved, declined, charged_back,
-// confirmed_fraud, confirmed_good, unpaid or refunded. It returns "" for unknown words.
+// confirmed_fraud, confirmed_good, dispute_won, unpaid or refunded. It returns "" for unknown words.
 func ParsePaymentResult(text string) string {
 	if result := paymentResults[foldWord(text)]; result != "" {
 		return result
 	}
 	return gatewayResults[squeezeWord(text)]
+}
+
+var stateTitle = regexp.MustCompile(`(?i)state|status|状态`)
+
+// PaymentResult is like [ParsePaymentResult] for a cell of this column. A gateway's decision ACCEPT is an approval,
+// but WeChat Pay's order state ACCEPT means that the payer is still to be charged.
+func (c Column) PaymentResult(cell string) string {
+	if strings.EqualFold(cell, "accept") && stateTitle.MatchString(c.Name) {
+		return "unpaid"
+	}
+	return ParsePaymentResult(cell)
 }
 
 var inspectionResults = wordMap(map[string]string{

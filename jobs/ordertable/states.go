@@ -2,6 +2,7 @@ package ordertable
 
 import (
 	"maps"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -28,6 +29,7 @@ var orderStateColumns = []listfile.Field{
 		Titles:          "退款金额 refund_amount",
 		FallbackTitles:  "已退金额 refund_fee",
 	},
+	{Name: "refund_status", Titles: "退款状态 refund_state"},
 }
 
 // These errors tell the user how to fix a line with a partly refunded order.
@@ -50,18 +52,25 @@ func (s *StateFilter) Classify(columns []client.Column, row *client.Row, amount 
 	for i, c := range columns {
 		cells[c.Field] = row.Cells[i]
 	}
-	refunded := int64(0)
-	state := cells["result"]
-	if text := cells["refunded_amount"]; strings.Trim(text, "0.-—/ ") != "" {
+	refunded, state, result := int64(0), cells["result"], ""
+	column := slices.IndexFunc(columns, func(c client.Column) bool { return c.Field == "result" })
+	if column >= 0 {
+		result = columns[column].PaymentResult(state)
+	}
+	if failedRefundState.MatchString(state) {
+		return nil // the order is still paid
+	}
+	if text := cells["refunded_amount"]; strings.Trim(text, "0.-—/ ") != "" && !failedRefund.MatchString(cells["refund_status"]) {
 		var err error
 		if refunded, err = client.Money(strings.TrimPrefix(text, "-"), currency); err != nil {
 			return problem.Errorf("refunded_amount: %w", err)
 		}
 	}
-	switch result := listfile.ParsePaymentResult(state); {
+	isFullyRefunded := result == "refunded" && !partlyRefundable.MatchString(state)
+	switch {
 	case refunded != 0 && refunded != amount:
 		return problem.Errorf("refunded_amount: the refund differs from the order amount; %w", s.RefundHint)
-	case refunded != 0, result == "refunded", result == "unpaid", result == "declined", result == "charged_back":
+	case refunded != 0, isFullyRefunded, result == "unpaid", result == "declined", result == "charged_back":
 		if s.LeftOut == nil {
 			s.LeftOut = map[int]bool{}
 		}
@@ -69,18 +78,24 @@ func (s *StateFilter) Classify(columns []client.Column, row *client.Row, amount 
 	case mentionsRefund(state):
 		return problem.Errorf("result: %.40q does not say how much was refunded; if the order was fully refunded, remove the line; otherwise %w", state, s.RefundHint)
 	case result == "" && state != "":
-		column := slices.IndexFunc(columns, func(c client.Column) bool { return c.Field == "result" })
 		s.unknown.Add(columns[column].Name, state, 1, currency, amount)
 	}
 	return nil
 }
 
-// mentionsRefund reports whether a state says that a refund was made or is under way.
+const failureWords = `fail|close|declin|reject|cancel|失败|关闭|拒绝`
+
+var (
+	failedRefund      = regexp.MustCompile(`(?i)` + failureWords)
+	failedRefundState = regexp.MustCompile(`(?i)^(refund[ _]?|退款)(` + failureWords + `)`)
+	noRefund          = regexp.MustCompile(`(?i)未退款|无退款|no refund|not refunded`)
+	// partlyRefundable matches WeChat Pay's state and its label, which an order gets with a refund of any amount.
+	partlyRefundable = regexp.MustCompile(`(?i)^(refund|转入退款)$`)
+)
+
+// mentionsRefund reports whether a state says that a refund was requested.
 func mentionsRefund(state string) bool {
-	containsAny := func(words ...string) bool {
-		return slices.ContainsFunc(words, func(word string) bool { return strings.Contains(strings.ToLower(state), word) })
-	}
-	return containsAny("退款", "refund") && !containsAny("未退款", "无退款", "退款失败", "退款关闭", "no refund", "not refunded")
+	return (strings.Contains(state, "退款") || strings.Contains(strings.ToLower(state), "refund")) && !noRefund.MatchString(state)
 }
 
 // Notes returns the numbers of the lines that are left out, and any unrecognised states. It returns

@@ -51,3 +51,9 @@ func (b *Book) findPayment(transactionID string, parties Parties) (key [16]byte,
 	}
 	return key, earlier, found
 }
+
+// Has reports whether the book has counted a payment.
+func (b *Book) Has(parties Parties, transactionID string) bool {
+	_, _, found := b.findPayment(transactionID, parties)
+	return found
+}

@@ -7,7 +7,7 @@ import "slices"
 // Result is an authorization result or a later finding.
 type Result uint8
 
-// Approved and Declined are authorization results. The last three are findings.
+// Approved and Declined are authorization results. All others are findings.
 const (
 	None Result = iota
 	Approved
@@ -15,9 +15,11 @@ const (
 	ChargedBack
 	ConfirmedFraud
 	ConfirmedGood
+	// DisputeWon ends a chargeback. It says nothing about fraud, so the finding before that chargeback holds again.
+	DisputeWon
 )
 
-var names = [...]string{"", "approved", "declined", "charged_back", "confirmed_fraud", "confirmed_good"}
+var names = [...]string{"", "approved", "declined", "charged_back", "confirmed_fraud", "confirmed_good", "dispute_won"}
 
 // Names returns the API names of all results.
 func Names() []string { return slices.Clone(names[1:]) }
@@ -31,15 +33,34 @@ func (r Result) String() string { return names[r] }
 // IsAuthorization reports whether r is Approved or Declined.
 func (r Result) IsAuthorization() bool { return r == Approved || r == Declined }
 
-// IsFinding reports whether r is a chargeback or the result of an investigation.
+// IsFinding reports whether r is a step of a dispute, or the result of an investigation.
 func (r Result) IsFinding() bool { return r >= ChargedBack }
 
 // IsFraud reports whether r counts as fraud in counters and statistics. A chargeback does, but only
 // ConfirmedFraud is enough evidence to report a payee or to change a habit.
 func (r Result) IsFraud() bool { return r == ChargedBack || r == ConfirmedFraud }
 
-// Replaces reports whether r becomes the finding of a payment whose finding so far is earlier.
-// A chargeback is the usual consequence of a fraud, so it does not replace the confirmation.
-func (r Result) Replaces(earlier Result) bool {
-	return r.IsFinding() && (r != ChargedBack || earlier != ConfirmedFraud)
+// IsDisputeStep reports whether r is ChargedBack or DisputeWon.
+func (r Result) IsDisputeStep() bool { return r == ChargedBack || r == DisputeWon }
+
+// Standing is what a payment's outcomes say so far. O is the caller's type of outcome.
+type Standing[O any] struct {
+	Finding O      // zero if there is none; never a DisputeWon
+	Dispute Result // its last step
+
+	confirmation O
+	confirmed    Result
+}
+
+// Add applies the next outcome in the order of time. A chargeback is the usual consequence of a fraud, so it does not
+// replace the confirmation.
+func (s *Standing[O]) Add(o O, r Result) {
+	switch {
+	case r == ChargedBack && s.confirmed != ConfirmedFraud:
+		s.Finding, s.Dispute = o, r
+	case r.IsDisputeStep():
+		s.Finding, s.Dispute = s.confirmation, r
+	case r.IsFinding():
+		s.Finding, s.confirmation, s.confirmed = o, o, r
+	}
 }

@@ -117,8 +117,8 @@ func (p *Payment[S]) fitOfFinding(reported Outcome) int {
 	isRepeat := slices.Contains(p.Outcomes, reported)
 	existed := !hasTime || p.First().eventMs() <= reported.AtMs+RepeatWindowMillis // the time may be a date
 	isNewDispute := hasTime && p.hasResult(reported.Result)
-	continuesDispute := p.Finding().Result != outcome.None && !isNewDispute
-	clearsFraud := reported.Result == outcome.ConfirmedGood && p.IsFraud()
+	continuesDispute := p.HasFindings() && !isNewDispute
+	clearsFraud := reported.Result == outcome.ConfirmedGood && p.IsFraud() || reported.Result == outcome.DisputeWon && p.Dispute() == outcome.ChargedBack
 	isPossible := reported.Result != outcome.ChargedBack || p.IsPaid()
 	return rank(isRepeat, existed, clearsFraud, p.Authorization() == outcome.Approved, isPossible, continuesDispute, p.IsCounted())
 }
@@ -134,6 +134,14 @@ func RestoresFinding[S any](candidates []*Payment[S], p *Payment[S], result outc
 		return false
 	}
 	return slices.ContainsFunc(candidates, func(other *Payment[S]) bool { return other.hasResult(result) })
+}
+
+// RepeatsDisputeStep reports whether the dispute of p has had this step, and has moved on since.
+func (p *Payment[S]) RepeatsDisputeStep(result outcome.Result) bool {
+	if !result.IsDisputeStep() || result == p.Dispute() {
+		return false
+	}
+	return p.hasResult(outcome.DisputeWon) // a win implies its chargeback
 }
 
 // isStale detects a redelivery. Without a time, it would look like the newest outcome.
@@ -154,7 +162,7 @@ func isStale[S any](candidates []*Payment[S], p *Payment[S], reported Outcome) b
 		}
 		return !p.IsPaid() && slices.ContainsFunc(candidates, isOriginal)
 	case outcome.ChargedBack:
-		return p.WasChargedBack() && p.Finding().Result == outcome.ConfirmedGood
+		return p.Dispute() == outcome.ChargedBack && p.Finding().Result == outcome.ConfirmedGood
 	default:
 		return false
 	}

@@ -19,7 +19,7 @@ func Group[S any](checks []*Check[S]) []*Payment[S] {
 // check in phase post. Those can have outcomes too. Payments that are known only from a finding come last.
 func GroupAll[S any](checks []*Check[S]) (payments []*Payment[S]) {
 	slices.SortStableFunc(checks, func(a, b *Check[S]) int { return cmp.Compare(a.groupingOrder(), b.groupingOrder()) })
-	orders := map[string]*order[S]{}
+	orders, nextRefundMs := map[string]*order[S]{}, nextRefundTimes(checks)
 	for _, c := range checks {
 		o := orders[c.TransactionID]
 		if o == nil {
@@ -28,7 +28,11 @@ func GroupAll[S any](checks []*Check[S]) (payments []*Payment[S]) {
 				orders[c.TransactionID] = o
 			}
 		}
-		if started := o.add(c); started != nil {
+		if c.IsRefund {
+			if p := o.find(c); p != nil {
+				p.addRefund(c, nextRefundMs[c])
+			}
+		} else if started := o.add(c); started != nil {
 			payments = append(payments, started)
 		}
 	}
@@ -48,19 +52,18 @@ type order[S any] struct {
 	older  map[uint64][]*Payment[S] // by the fingerprint of their parties
 }
 
-// add returns the payment that c starts, or nil.
-func (o *order[S]) add(c *Check[S]) (started *Payment[S]) {
+// find returns the payment that c belongs to, or nil.
+func (o *order[S]) find(c *Check[S]) *Payment[S] {
 	candidates := o.recent
 	if older := o.older[c.Parties.fingerprint()]; older != nil {
 		candidates = slices.Concat(older[max(0, len(older)-maxCompared):], o.recent)
 	}
-	p := best(candidates, func(p *Payment[S]) int { return p.fit(c) })
-	if c.IsRefund {
-		if p != nil && !p.hasRefund(c) {
-			p.Refunds = append(p.Refunds, c)
-		}
-		return nil
-	}
+	return best(candidates, func(p *Payment[S]) int { return p.fit(c) })
+}
+
+// add returns the payment that c starts, or nil.
+func (o *order[S]) add(c *Check[S]) (started *Payment[S]) {
+	p := o.find(c)
 	if p == nil {
 		p = o.start(c)
 		started = p
@@ -143,10 +146,6 @@ func (p *Payment[S]) isNotifiedAgain(c *Check[S]) bool {
 }
 
 func (p *Payment[S]) sharesOutcome(c *Check[S]) bool { return slices.ContainsFunc(p.Outcomes, c.has) }
-
-func (p *Payment[S]) hasRefund(c *Check[S]) bool {
-	return slices.ContainsFunc(p.Refunds, func(r *Check[S]) bool { return r.Amount == c.Amount && r.isWithinDayOf(c) })
-}
 
 // authorizationBefore returns the last authorization result that was known when c arrived. One that is
 // stored with c itself was reported later, whatever its time says.

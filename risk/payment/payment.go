@@ -16,7 +16,7 @@ type Payment[S any] struct {
 	// Others lists the checks in phase post, screenings with the payment's id, repeated notifications, and file rows that
 	// repeat a live check. Their outcomes count, but their advice came too late to stop the payment.
 	Others []*Check[S]
-	// Refunds lists the refunds with the payment's id, without repeats.
+	// Refunds lists the refunds with the payment's id, without repeats and without those that failed.
 	Refunds []*Check[S]
 
 	Parties  Parties   // of Checks and Others
@@ -124,13 +124,21 @@ func (p *Payment[S]) wasRetriedAfter(decline Outcome) bool {
 }
 
 // Finding returns the current finding. Its Result is None if there is none.
-func (p *Payment[S]) Finding() (finding Outcome) {
+func (p *Payment[S]) Finding() Outcome { return p.standing().Finding }
+
+// HasFindings reports whether the payment has had a finding, even if it was only a dispute that was won.
+func (p *Payment[S]) HasFindings() bool {
+	return slices.ContainsFunc(p.Outcomes, func(o Outcome) bool { return o.Result.IsFinding() })
+}
+
+// Dispute returns ChargedBack, DisputeWon or None.
+func (p *Payment[S]) Dispute() outcome.Result { return p.standing().Dispute }
+
+func (p *Payment[S]) standing() (s outcome.Standing[Outcome]) {
 	for _, o := range p.Outcomes {
-		if o.Result.Replaces(finding.Result) {
-			finding = o
-		}
+		s.Add(o, o.Result)
 	}
-	return finding
+	return s
 }
 
 // IsFraud reports whether the finding is a confirmed fraud or a chargeback.
@@ -143,26 +151,19 @@ func (p *Payment[S]) HasLostOutcomes() bool {
 
 // FraudSinceMs returns the time of the finding since which the payment has been a fraud, or zero.
 func (p *Payment[S]) FraudSinceMs() (since int64) {
+	var s outcome.Standing[Outcome]
 	for _, o := range p.Outcomes {
-		if o.Result.IsFraud() {
+		if s.Add(o, o.Result); s.Finding.Result.IsFraud() {
 			since = cmp.Or(since, o.AtMs)
-		} else if o.Result.IsFinding() {
+		} else {
 			since = 0
 		}
 	}
 	return since
 }
 
-// WasChargedBack reports whether the payment had a chargeback, whatever its finding is.
-func (p *Payment[S]) WasChargedBack() bool { return p.hasResult(outcome.ChargedBack) }
-
-// Refunded returns the sum of the refunds.
-func (p *Payment[S]) Refunded() (sum int64) {
-	for _, refund := range p.Refunds {
-		sum += refund.Amount
-	}
-	return sum
-}
+// WasChargedBack reports whether the payment had a chargeback, whatever followed it.
+func (p *Payment[S]) WasChargedBack() bool { return p.Dispute() != outcome.None }
 
 func (p *Payment[S]) hasResult(result outcome.Result) bool {
 	return slices.ContainsFunc(p.Outcomes, func(o Outcome) bool { return o.Result == result })

@@ -52,6 +52,7 @@ var generalWordsInChinese = map[string]string{
 	"approved":              "已批准",
 	"declined":              "已拒绝",
 	"charged_back":          "拒付",
+	"dispute_won":           "抗辩成功",
 	"confirmed_fraud":       "确认欺诈",
 	"confirmed_good":        "确认正常",
 	"leader":                "主节点",

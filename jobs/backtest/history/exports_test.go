@@ -27,15 +27,17 @@ func summary(h *History) string {
 func TestOnlyFraudsInOutcomesBecomeFrauds(t *testing.T) {
 	const payments = "order_no,time,payer,amount_decimal\nA,2026-03-01 10:00,a,1\nB,2026-03-01 11:00,b,2\n"
 	for name, outcomes := range map[string]string{
-		"a list of ids":            "order_no,reason,attempts,fee\nA,stolen card,1,0\n",
-		"a null among labels":      "order_no,is_fraud\nB,\\N\nA,1\n",
-		"an empty result":          "order_no,result\nB,\nA,Chargeback\n",
-		"labels as floats":         "order_no,欺诈\nA,1.00\nB,0.0\n",
-		"a dispute that was won":   "order_no,status\nA,lost\nB,won\n",
-		"the same in JSON":         `{"order_no":"A","status":"lost"}` + "\n" + `{"order_no":"B","status":"won"}`,
-		"an open dispute":          "order_no,result\nA,Chargeback\nB,RequestForInformation\n",
-		"cleared later":            "order_no,核查结果,time\nB,误报,2026-03-09\nB,欺诈,2026-03-05\nA,欺诈,2026-03-05\n",
-		"confirmed after clearing": "order_no,result,time\nA,fraud,2026-03-09\nA,fraud,2026-03-02\nA,good,2026-03-05\n",
+		"a list of ids":               "order_no,reason,attempts,fee\nA,stolen card,1,0\n",
+		"a null among labels":         "order_no,is_fraud\nB,\\N\nA,1\n",
+		"an empty result":             "order_no,result\nB,\nA,Chargeback\n",
+		"labels as floats":            "order_no,欺诈\nA,1.00\nB,0.0\n",
+		"a dispute that was won":      "order_no,status\nA,lost\nB,won\n",
+		"a chargeback that was won":   "order_no,result\nA,Chargeback\nB,Chargeback\nB,ChargebackReversed\n",
+		"a won dispute about a fraud": "order_no,result\nA,fraud\nA,Chargeback\nA,ChargebackReversed\n",
+		"the same in JSON":            `{"order_no":"A","status":"lost"}` + "\n" + `{"order_no":"B","status":"won"}`,
+		"an open dispute":             "order_no,result\nA,Chargeback\nB,RequestForInformation\n",
+		"cleared later":               "order_no,核查结果,time\nB,误报,2026-03-09\nB,欺诈,2026-03-05\nA,欺诈,2026-03-05\n",
+		"confirmed after clearing":    "order_no,result,time\nA,fraud,2026-03-09\nA,fraud,2026-03-02\nA,good,2026-03-05\n",
 	} {
 		h, _, err := input{payments: payments, outcomes: outcomes}.read()
 		if err != nil {
@@ -63,6 +65,8 @@ func TestOnlyFraudsInOutcomesBecomeFrauds(t *testing.T) {
 func TestLaterRowsOfAPaymentAreNoPayments(t *testing.T) {
 	for name, c := range map[string]struct{ rows, want string }{ // each row is a day, an amount and a result
 		"steps":                      {"01 8 Authorised|04 8 SentForSettle|06 8 Settled|14 8 NotificationOfFraud|20 8 Chargeback|25 8 ChargebackReversed|28 8 SecondChargeback", "A:800! refunds:0"},
+		"a won dispute":              {"01 8 Settled|20 8 Chargeback|25 8 ChargebackReversed", "A:800 refunds:0"},
+		"a fraud with a won dispute": {"01 8 Settled|14 8 NotificationOfFraud|20 8 Chargeback|25 8 ChargebackReversed", "A:800! refunds:0"},
 		"steps of a subscription":    {"01 8 Authorised|03 8 Settled|11 8 Authorised|13 8 Settled|20 8 Chargeback", "A:800 A:800! refunds:0"},
 		"a subscription":             {"01 8 Settled|11 8 Settled|21 8 Settled", "A:800 A:800 A:800 refunds:0"},
 		"a booked chargeback":        {"01 8 Settled|11 8 Settled|20 -8 Chargeback", "A:800 A:800! refunds:0"},

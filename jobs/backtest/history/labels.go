@@ -70,9 +70,12 @@ func parseLabel(column listfile.Column, text string) (label, error) {
 			text, problem.Mapping{Title: column.Name, Field: "fraud"}, problem.Mapping{Title: column.Name, Field: "-"})
 	}
 	name := listfile.ParseLabel(text)
+	if column.PaymentResult(text) == "unpaid" {
+		name = "unpaid"
+	}
 	l := label{result: outcome.Parse(name), step: stepOf(name, text)}
 	switch {
-	case name == "refunded" || l.step == stepDispute && name == "":
+	case name == "refunded" || l.step == stepDispute && name == "" || l.step == stepWon:
 		l.result = outcome.Approved
 	case name == "unpaid":
 		l.result = outcome.Declined
@@ -84,7 +87,7 @@ func parseLabel(column listfile.Column, text string) (label, error) {
 }
 
 // steps is a set of events in a payment's life. Some reports have a row for each.
-type steps uint8
+type steps uint16
 
 const (
 	stepAuthorised steps = 1 << iota
@@ -93,6 +96,7 @@ const (
 	stepRefunded
 	stepFraud
 	stepChargeback
+	stepWon
 	stepDispute // any further step of a dispute
 	// stepBooking is a fraud that is booked with a negative amount. Its row is never a payment.
 	stepBooking
@@ -108,13 +112,13 @@ func stepOf(name, text string) steps {
 		return stepAuthorised
 	case word == "captured" || word == "sentforsettle":
 		return stepCaptured
-	case word == "secondchargeback" || listfile.IsUndecidedDispute(text):
+	case word == "secondchargeback" || listfile.IsOpenDispute(text):
 		return stepDispute
 	}
 	return stepsByResult[name]
 }
 
-var stepsByResult = map[string]steps{"approved": stepSettled, "refunded": stepRefunded, "confirmed_fraud": stepFraud, "charged_back": stepChargeback}
+var stepsByResult = map[string]steps{"approved": stepSettled, "refunded": stepRefunded, "confirmed_fraud": stepFraud, "charged_back": stepChargeback, "dispute_won": stepWon}
 
 // canFollow reports whether s is a further step of a payment that has had the earlier steps. A step that
 // comes again begins a new payment, such as the next month of a subscription.
@@ -122,7 +126,7 @@ func (s steps) canFollow(earlier steps) bool {
 	if s&paymentSteps != 0 {
 		return earlier&paymentSteps != 0 && earlier&paymentSteps < s
 	}
-	return s == stepDispute || s != 0 && earlier&s == 0
+	return s == stepDispute || s == stepWon || s != 0 && earlier&s == 0
 }
 
 func parseOldDecision(text string) (scorecard.OldDecision, error) {

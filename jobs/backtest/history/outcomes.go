@@ -17,11 +17,12 @@ import (
 // outcomeRow is what the tables of outcomes say about one transaction id, whatever the order of their rows.
 type outcomeRow struct {
 	// These are the times of the latest row of each kind, or 0 for rows without a time.
-	fraudAt, goodAt, authorizationAt int64
-	reportedAt                       int64 // of the first fraud; 0 if no row says
-	payments                         int32
-	hasFraud, hasGood                bool
-	authorization                    outcome.Result
+	fraudAt, goodAt, authorizationAt      int64
+	reportedAt                            int64 // of the first fraud; 0 if no row says
+	payments                              int32
+	wonAt                                 int64
+	hasFraud, hasGood, isConfirmed, isWon bool
+	authorization                         outcome.Result
 }
 
 // OpenOutcomes reads the header of a table of outcomes. It knows the titles that "decision outcome" does.
@@ -93,6 +94,9 @@ func (t *outcomeTable) readRow(row *listfile.Row) error {
 		return nil
 	}
 	l, err := t.labels.read(row.Cells)
+	if row.WinsDispute {
+		l, err = label{result: outcome.DisputeWon}, nil
+	}
 	if err != nil {
 		return err
 	}
@@ -109,6 +113,7 @@ func (t *outcomeTable) readRow(row *listfile.Row) error {
 	}
 	t.outcomeRows++
 	switch {
+	case row.WinsDispute:
 	case l.result != outcome.None:
 		t.hasLabels = true
 	case reportedAt != 0: // only a fraud is reported
@@ -136,9 +141,12 @@ func (o *outcomeRow) add(result outcome.Result, at, reportedAt int64) error {
 	switch {
 	case result.IsFraud():
 		o.hasFraud, o.fraudAt = true, max(o.fraudAt, at)
+		o.isConfirmed = o.isConfirmed || result == outcome.ConfirmedFraud
 		if reportedAt != 0 && (o.reportedAt == 0 || reportedAt < o.reportedAt) {
 			o.reportedAt = reportedAt
 		}
+	case result == outcome.DisputeWon:
+		o.isWon, o.wonAt = true, max(o.wonAt, at)
 	case result.IsFinding():
 		o.hasGood, o.goodAt = true, max(o.goodAt, at)
 	case o.authorization == outcome.None || at > o.authorizationAt || at == o.authorizationAt && result == outcome.Approved:
@@ -154,11 +162,14 @@ func (o *outcomeRow) add(result outcome.Result, at, reportedAt int64) error {
 // report, and holds unless a later row clears it.
 func (o *outcomeRow) applyTo(p *Payment) {
 	o.payments++
+	isWon := o.isWon && !o.isConfirmed && o.wonAt >= o.fraudAt
 	switch {
-	case o.hasFraud && (!o.hasGood || o.fraudAt > o.goodAt):
+	case o.hasFraud && !isWon && (!o.hasGood || o.fraudAt > o.goodAt):
 		p.Label, p.ReportedAt = scorecard.Fraud, cmp.Or(o.reportedAt, p.ReportedAt)
 	case o.hasGood:
 		p.Label = scorecard.Good
+	case isWon && p.steps&stepFraud == 0:
+		p.Label = scorecard.LabelOf(outcome.Approved)
 	case !p.IsFraud():
 		p.Label = scorecard.LabelOf(o.authorization)
 	}

@@ -204,7 +204,7 @@ func (p *Payment) absorb(later *Payment) {
 		}
 	}
 	switch {
-	case p.Label == unlabelled:
+	case p.Label == unlabelled, later.steps&stepWon != 0 && p.steps&stepFraud == 0 && p.IsFraud():
 		p.Label = later.Label
 	case later.Label != unlabelled:
 		p.Label = max(p.Label, later.Label)

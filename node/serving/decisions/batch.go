@@ -51,7 +51,7 @@ func (b *outcomeBatch) record(ctx context.Context, o *apiv1.PaymentOutcome, peer
 		result.IsOnlyFinding = to.Payment.First().IsOnlyFinding
 		switch {
 		case b.lacksPeer && suggestsOtherAttempt(o, to.Payment):
-		case to.IsStale:
+		case to.IsStale, o.MayBeRepeat && o.AtMs == 0 && to.Payment.RepeatsDisputeStep(outcome.Parse(o.Result)):
 			result.Decisions += uint32(len(to.Checks))
 		default:
 			r := &outcomeReport{assignment: to, reported: o, result: outcome.Parse(o.Result), local: local}
@@ -184,10 +184,13 @@ func (r *outcomeReport) lastCheck() (last *stored.Check) {
 	return last
 }
 
-// current returns the payment's authorization result or its finding, whichever the report is about.
+// current returns the payment's authorization result, dispute or finding, whichever the report is about.
 func (r *outcomeReport) current() outcome.Result {
-	if r.result.IsAuthorization() {
+	switch {
+	case r.result.IsAuthorization():
 		return r.Payment.Authorization()
+	case r.result == outcome.DisputeWon:
+		return r.Payment.Dispute()
 	}
 	return r.Payment.Finding().Result
 }

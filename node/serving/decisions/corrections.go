@@ -27,7 +27,7 @@ func (a *Archive) updateCounters(r *outcomeReport) {
 	case r.result.IsAuthorization():
 		a.reportAuthorization(r)
 		a.reportDecline(r)
-	case r.isCurrent() || r.current() != r.oldFinding.Result:
+	case r.isCurrent() || r.Payment.Finding().Result != r.oldFinding.Result:
 		a.reportFinding(r)
 		a.reportFraud(r)
 	}
@@ -61,7 +61,7 @@ func countDeclines(d *apiv1.Decision) int {
 }
 
 func (a *Archive) reportFinding(r *outcomeReport) {
-	finding := r.current().String()
+	finding := r.Payment.Finding().Result.String()
 	if a.OnFinding != nil {
 		local := prefer(filter(r.Checks, r.isLocal), func(c *stored.Check) bool { return slices.Contains(r.Payment.Checks, c) })
 		a.OnFinding(local[len(local)-1].Source, finding)

@@ -80,7 +80,7 @@ func (l *Logs) hasSpaceForRoutineFindings() bool {
 }
 
 func (l *Logs) shouldKeep(p *stored.Payment) bool {
-	if p.Finding().Result == outcome.None {
+	if !p.HasFindings() {
 		return false
 	}
 	wasFraud := slices.ContainsFunc(p.Outcomes, func(o payment.Outcome) bool { return o.Result.IsFraud() })

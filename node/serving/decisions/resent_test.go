@@ -3,10 +3,12 @@ package decisions
 import (
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/risknet/risknet/api/stored"
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/check"
 )
 
 // An undated file that is sent again must leave the payment's finding alone, whatever was recorded in between.
@@ -62,6 +64,41 @@ func TestFindingCanBeCorrectedTwice(t *testing.T) {
 		}
 		if !slices.Equal(got, want) {
 			t.Errorf("%s: got %v, want %v", name, got, want)
+		}
+	}
+}
+
+func TestWonDisputeEndsItsChargeback(t *testing.T) {
+	for _, c := range []struct {
+		results, finding string // a result with a question mark is a row of a file, without a time
+		frauds           int
+	}{
+		{"charged_back dispute_won", "", 0},
+		{"charged_back dispute_won dispute_won", "", 0},
+		{"charged_back? dispute_won? charged_back?", "", 0},
+		{"dispute_won? charged_back?", "", 0},
+		{"charged_back dispute_won charged_back dispute_won?", "charged_back", 1},
+		{"charged_back dispute_won charged_back dispute_won", "", 0},
+		{"confirmed_fraud charged_back dispute_won", "confirmed_fraud", 1},
+		{"charged_back confirmed_fraud dispute_won", "confirmed_fraud", 1},
+		{"confirmed_good charged_back dispute_won", "confirmed_good", 0},
+	} {
+		node, frauds := newTinyNode(t), 0
+		node.OnReport = func(_ *apiv1.Decision, r check.Report) {
+			if frauds++; r.IsWithdrawn {
+				frauds -= 2
+			}
+		}
+		node.storeDecision(t, startTime, "acme", "T-1", "allow")
+		for word := range strings.FieldsSeq(c.results) {
+			node.now += 1000
+			result, isRow := strings.CutSuffix(word, "?")
+			node.mustReport(t, &apiv1.PaymentOutcome{TransactionId: "T-1", Result: result, MayBeRepeat: isRow})
+		}
+		finding := node.list(t, &apiv1.ListDecisionsRequest{TransactionId: "T-1"}).Decisions[0].LastFinding().GetResult()
+		chargebacks := node.list(t, &apiv1.ListDecisionsRequest{Outcome: "charged_back"}).Decisions
+		if finding != c.finding || frauds != c.frauds || (len(chargebacks) > 0) != (c.finding == "charged_back") {
+			t.Errorf("%s: got %q, %d frauds and %d chargebacks; want %q and %d frauds", c.results, finding, frauds, len(chargebacks), c.finding, c.frauds)
 		}
 	}
 }

@@ -409,6 +409,6 @@ func printDecisions(w io.Writer, decisions []*apiv1.Decision) {
 }
 
 var paymentOutcomeTerms = map[string]string{
-	"approved": "已批准", "declined": "已拒绝", "charged_back": "拒付", "confirmed_fraud": "确认欺诈",
+	"approved": "已批准", "declined": "已拒绝", "charged_back": "拒付", "dispute_won": "抗辩成功", "confirmed_fraud": "确认欺诈",
 	"confirmed_good": "确认正常",
 }

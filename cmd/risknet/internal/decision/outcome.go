@@ -2,9 +2,7 @@ package decision
 
 import (
 	"cmp"
-	"crypto/sha256"
 	"errors"
-	"fmt"
 	"io"
 	"slices"
 	"strings"
@@ -61,6 +59,8 @@ func newDecisionOutcomeCommand() *cobra.Command {
 		Long: `Records the outcome of one payment, or of all payments in a file. RESULT is either the result of the
 authorization (approved, declined) or a later finding (charged_back, confirmed_fraud,
 confirmed_good). A payment can have both: a finding does not replace the authorization result.
+
+The result dispute_won ends a chargeback, and leaves a confirmed fraud as it is.
 
 The outcome is added to every check of the payment from the last 180 days, on all your nodes.
 Outcomes stay within your institution. Recording the same outcome twice changes nothing, so it is
@@ -215,7 +215,7 @@ func reportOutcomeFile(cmd *cobra.Command, c *client.Client, o *OutcomeOptions) 
 		out.Read++
 		outcome, rowErr := o.readRow(rows.Columns, &row)
 		if rowErr == nil {
-			rowErr = outcomeIndex.findConflict(outcome, row.Line)
+			rowErr = outcomeIndex.resolve(outcome, rows.Columns, &row)
 		}
 		if rowErr != nil {
 			out.LineErrors = append(out.LineErrors, shared.FailedCheckJSON{Line: row.Line, Error: rowErr.Error()})
@@ -311,15 +311,24 @@ func (o *OutcomeOptions) readRow(columns []client.Column, row *client.Row) (*api
 		if c.Field == "time" && row.Cells[i] != "" {
 			dayEnd = row.DayEnd()
 		}
+		if c.Field == "result" && row.WinsDispute {
+			continue
+		}
+		if c.Field == "result" && c.PaymentResult(row.Cells[i]) == "unpaid" {
+			return nil, problem.Errorf("result: %.40q is the state of an unpaid order; remove the line, or record declined if the order can no longer be paid", row.Cells[i])
+		}
 		if err := client.SetOutcome(outcome, c.Field, row.Cells[i]); err != nil {
 			return nil, err
 		}
+	}
+	if row.WinsDispute {
+		outcome.Result = paymentoutcome.DisputeWon.String()
 	}
 	setDayEnd(outcome, dayEnd)
 	if outcome.AtMs == 0 && apiv1.IsAuthorizationResult(outcome.Result) {
 		outcome.AtMs = outcome.PaidFromMs
 	}
-	outcome.MayBeRepeat = outcome.AtMs == 0 && paymentoutcome.Parse(outcome.Result).IsFinding()
+	outcome.MayBeRepeat = outcome.AtMs == 0 && paymentoutcome.Parse(outcome.Result).IsFinding() && !isLaterRound(columns, row)
 	switch {
 	case outcome.DecisionId != "":
 		outcome.TransactionId = "" // the decision id is more precise
@@ -368,21 +377,6 @@ func printOutcomes(w io.Writer, out *outcomesJSON) {
 	}
 }
 
-// An outcome says how a payment ended, such as approved or charged_back. There are two kinds:
-// authorization outcomes and fraud outcomes. A later outcome replaces an earlier one of the same
-// kind. A file may be sorted in either direction, so only timestamps determine the order. If two
-// lines about a payment conflict and their timestamps are equal or both missing, neither is recorded.
-
-// outcomeConflictIndex indexes the outcomes in a file. The key covers the payment, the time, and whether
-// the outcome concerns authorization or fraud. It is hashed to save memory, because a file may have
-// millions of lines.
-type outcomeConflictIndex map[[16]byte]indexedOutcome
-
-type indexedOutcome struct {
-	result                  string
-	line, contradictingLine int32 // contradictingLine is 0 if there is no conflict
-}
-
 // indexOutcomes indexes the whole file before any outcome is sent.
 func (o *OutcomeOptions) indexOutcomes(file io.ReadSeeker) (outcomeConflictIndex, error) {
 	outcomes := outcomeConflictIndex{}
@@ -400,7 +394,7 @@ func (o *OutcomeOptions) indexOutcomes(file io.ReadSeeker) (outcomeConflictIndex
 		}
 		hasResults = hasResults || resultColumn >= 0 && row.Cells != nil && row.Cells[resultColumn] != ""
 		if outcome, err := o.readRow(rows.Columns, &row); err == nil {
-			outcomes.add(outcome, row.Line)
+			outcomes.add(outcome, rows.Columns, &row)
 		}
 	}
 	if !hasResults && paymentoutcome.Parse(o.outcome.Result).IsFraud() {
@@ -410,35 +404,4 @@ func (o *OutcomeOptions) indexOutcomes(file io.ReadSeeker) (outcomeConflictIndex
 	}
 	_, err = file.Seek(0, io.SeekStart)
 	return outcomes, err
-}
-
-// add indexes the outcome on a line and returns the entry for its key. Outcomes with different
-// times have different keys, so they never conflict.
-func (outcomes outcomeConflictIndex) add(o *apiv1.PaymentOutcome, line int) (entry indexedOutcome) {
-	key := fmt.Append(nil, o.DecisionId, "/", o.TransactionId, apiv1.IsAuthorizationResult(o.Result), o.PaidFromMs, "/", o.AtMs)
-	for _, s := range o.Subjects {
-		key = fmt.Append(key, "/", s.Role, s.Kind, s.Value)
-	}
-	hash := sha256.Sum256(key)
-	id := [16]byte(hash[:])
-	entry, exists := outcomes[id]
-	switch {
-	case !exists:
-		entry = indexedOutcome{result: o.Result, line: int32(line)}
-	case entry.result != o.Result && entry.contradictingLine == 0:
-		entry.contradictingLine = int32(line)
-	default:
-		return entry
-	}
-	outcomes[id] = entry
-	return entry
-}
-
-// findConflict returns an error if the outcome conflicts with another line.
-func (outcomes outcomeConflictIndex) findConflict(o *apiv1.PaymentOutcome, line int) error {
-	if entry := outcomes.add(o, line); entry.contradictingLine != 0 {
-		return problem.Errorf("result: lines %d and %d have conflicting results for the same payment; use different times, or remove one of the lines",
-			entry.line, entry.contradictingLine)
-	}
-	return nil
 }

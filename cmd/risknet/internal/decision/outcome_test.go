@@ -23,6 +23,8 @@ func TestContradictingOutcomesAreBothRefused(t *testing.T) {
 		"different days":              {"transaction_id,result,time\nA,confirmed_good,2026-01-02\nA,confirmed_fraud,2026-01-01\n", ""},
 		"the same day":                {"transaction_id,result,time\nA,confirmed_good,2026-01-02\nA,confirmed_fraud,2026-01-02\n", "2 3"},
 		"approved, and later a fraud": {"transaction_id,result\nA,approved\nA,confirmed_fraud\n", ""},
+		"a won dispute":               {"transaction_id,result\nA,ChargebackReversed\nA,Chargeback\n", ""},
+		"a second chargeback":         {"transaction_id,result\nA,Chargeback\nA,ChargebackReversed\nA,SecondChargeback\n", "2 3 4"},
 		"in Chinese words":            {"交易流水号,结果\nA,欺诈\nA,误报\n", "2 3"},
 	} {
 		path := filepath.Join(t.TempDir(), "outcomes.csv")
@@ -59,7 +61,7 @@ func refusedLines(t *testing.T, file, standardInput string) string {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if outcomes.findConflict(outcome, row.Line) != nil {
+		if outcomes.resolve(outcome, rows.Columns, &row) != nil {
 			refused = append(refused, strconv.Itoa(row.Line))
 		}
 	}

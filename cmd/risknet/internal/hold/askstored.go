@@ -126,7 +126,7 @@ func (o *storedOrdersFlags) findOrders(
 		cli.Note(cmd, string(reason), i18n.Count(leftOut[reason], "payment"))
 	}
 	if unmatchedRefunds > 0 {
-		cli.Note(cmd, "refunds that were not deducted, because they match no payment or repeat another refund: %s", cli.FormatCount(unmatchedRefunds))
+		cli.Note(cmd, "refunds that were not deducted, because they failed, match no payment or repeat another refund: %s", cli.FormatCount(unmatchedRefunds))
 	}
 	slices.SortFunc(orders, func(a, b paidOrderJSON) int {
 		return cmp.Or(cmp.Compare(a.paidAt, b.paidAt), cmp.Compare(a.Order, b.Order))

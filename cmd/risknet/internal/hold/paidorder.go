@@ -65,7 +65,7 @@ func skipReasonOf(p *stored.Payment, isCharged bool) holdSkipReason {
 		return "%s skipped: declined"
 	case p.Finding().Result == outcome.ConfirmedGood:
 		return "%s skipped: confirmed as legitimate"
-	case p.WasChargedBack():
+	case p.Dispute() == outcome.ChargedBack:
 		return "%s skipped: charged back"
 	case !p.IsPaid():
 		return "%s skipped: denied"

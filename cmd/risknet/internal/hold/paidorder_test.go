@@ -32,8 +32,8 @@ func decisionsOfOrder(text string) (decisions []*apiv1.Decision) {
 				d.Payment.Refund = true
 			case "EUR":
 				d.Payment.Currency = key
-			case "approved-at-end":
-				d.Outcomes = append(d.Outcomes, &apiv1.PaymentOutcome{Result: "approved", AtMs: startMs + 100_000})
+			case "approved-at-end", "declined-at-end":
+				d.Outcomes = append(d.Outcomes, &apiv1.PaymentOutcome{Result: strings.TrimSuffix(key, "-at-end"), AtMs: startMs + 100_000})
 			default:
 				d.Outcomes = append(d.Outcomes, &apiv1.PaymentOutcome{Result: key, AtMs: d.AtMs + int64(j) + 1})
 			}
@@ -59,6 +59,15 @@ func TestHoldCoversMoneyPaidAndNotReturned(t *testing.T) {
 		{"approval copied to another card", "pre 500 card=a phone=p approved-at-end, pre 500 card=b phone=p approved-at-end", 500},
 		{"full refund", "pre 500 approved, post 500 refund", 0},
 		{"partial refunds, one repeated", "pre 500 approved, post 100 refund, post 100 refund, post 50 refund", 350},
+		{"declined refund", "pre 500 approved declined-at-end, post 500 refund", 500},
+		{"declined refund without an approval", "pre 500 declined-at-end, post 500 refund, post 500 refund", 500},
+		{"second refund declined", "pre 500 approved declined-at-end, post 100 refund, post 50 refund", 400},
+		{"declined before a refund", "pre 500 declined, post 500 refund", 0},
+		{"denied refund", "pre 500 approved, post 500 refund deny", 500},
+		{"denied refund that passes later", "pre 500 approved, post 200 refund deny, post 200 refund", 300},
+		{"refund denied before going live", "pre 500 approved, post 200 refund deny unenforced", 300},
+		{"dispute won", "pre 500 approved charged_back dispute_won", 500},
+		{"second chargeback", "pre 500 approved charged_back dispute_won charged_back", 0},
 		{"one refund for two cards", "pre 500 card=a approved, pre 500 card=b approved, post 700 refund", 300},
 		{"fraud that was charged back", "pre 500 approved charged_back confirmed_fraud", 0},
 		{"one card charged back", "pre 500 card=a approved charged_back, pre 300 card=b approved", 300},
