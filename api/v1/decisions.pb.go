@@ -679,7 +679,7 @@ func (x *Facts) GetLists() []string {
 
 // PaymentOutcome is a fact about a payment: the end of its authorization, or a later finding. The two
 // never replace each other. Of several outcomes about the same one, the latest counts, except that
-// charged_back does not replace confirmed_fraud.
+// charged_back does not replace confirmed_fraud. dispute_won ends a chargeback, so the finding before it holds again.
 //
 // A finding needs no stored decision if it has a transaction id, a payer, a payee and the payment's date.
 type PaymentOutcome struct {
@@ -688,7 +688,7 @@ type PaymentOutcome struct {
 	// transaction id name different payers or payees, subjects or paid_from_ms say which is meant.
 	DecisionId    string `protobuf:"bytes,1,opt,name=decision_id,json=decisionId,proto3" json:"decision_id,omitempty"`
 	TransactionId string `protobuf:"bytes,2,opt,name=transaction_id,json=transactionId,proto3" json:"transaction_id,omitempty"`
-	// approved or declined; or later charged_back, confirmed_fraud or confirmed_good.
+	// approved or declined; or later charged_back, confirmed_fraud, confirmed_good or dispute_won.
 	Result string `protobuf:"bytes,3,opt,name=result,proto3" json:"result,omitempty"`
 	// When it happened; left out, when the node was told.
 	AtMs int64 `protobuf:"varint,4,opt,name=at_ms,json=atMs,proto3" json:"at_ms,omitempty"`
@@ -706,6 +706,7 @@ type PaymentOutcome struct {
 	DayEndMs int64 `protobuf:"varint,9,opt,name=day_end_ms,json=dayEndMs,proto3" json:"day_end_ms,omitempty"`
 	// Set this if the outcome may have been sent before, as a row of a file may. A confirmed_fraud or
 	// confirmed_good without a time is then refused if a later finding has replaced the same result.
+	// A repeated step of a dispute without a time changes nothing.
 	// Send this field from protocol 11 on.
 	MayBeRepeat   bool `protobuf:"varint,10,opt,name=may_be_repeat,json=mayBeRepeat,proto3" json:"may_be_repeat,omitempty"`
 	unknownFields protoimpl.UnknownFields

@@ -12,7 +12,6 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/node/base/recordlog"
-	"github.com/risknet/risknet/risk/outcome"
 	"github.com/risknet/risknet/risk/payment"
 )
 

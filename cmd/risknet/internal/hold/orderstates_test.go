@@ -26,7 +26,12 @@ func TestTableOfOrdersWithStatesAndRefunds(t *testing.T) {
 		{header + "T-1,100,已退款,100\n", "", "line 2 has the same order number"},
 		{header + "T-2,100,待发货,\n", "T-1T-2", `treated as paid: 交易状态: "待发货" (1, 100.00 CNY)`},
 		{"订单号,金额,订单状态\nT-1,100,已关闭\n", "", "all orders in"},
-		{"order,amount,trade_state\nT-1,100,SUCCESS\nT-2,100,REFUND\n", "T-1", "1 order left out"},
+		{"order,amount,trade_state\nT-1,100,SUCCESS\nT-2,100,ACCEPT\n", "T-1", "1 order left out"},
+		{"order,amount,trade_state\nT-1,100,SUCCESS\nT-2,100,REFUND\n", "", "does not say how much was refunded"},
+		{header + "T-2,100,转入退款,\n", "", "does not say how much was refunded"},
+		{header + "T-2,100,REFUND,100\n", "T-1", "1 order left out"},
+		{header + "T-2,100,退款失败,100\nT-3,100,REFUND_CLOSED,\n", "T-1T-2T-3", ""},
+		{"订单号,金额(元),退款金额(元),退款状态\nT-1,100,100,FAIL\nT-2,100,100,SUCCESS\n", "T-1", "1 order left out"},
 	} {
 		compare := func(command, orders, notes string, err error) {
 			if err != nil {
