@@ -31,7 +31,7 @@ func TestStoppedPaymentUsesUpTheDayOnWhichItPasses(t *testing.T) {
 	for _, advice := range []string{"deny", "step_up"} {
 		for _, earlier := range []int{0, 200} { // 200 payments make the payer busy
 			now := startTime - startTime%dayMillis + dayMillis - 10_000
-			c := newCountingChecker(t, NewVelocityCounters(1000), oneLimit(dailyLimit, advice), &now)
+			c := newCountingChecker(t, NewVelocityCounters(1000, 0, 0), oneLimit(dailyLimit, advice), &now)
 			for id := range earlier {
 				mustCheck(t, c, paymentBy(100+id, 1, 1))
 			}
@@ -84,7 +84,7 @@ func TestLatePayerIsACounterpartyAtBothNodes(t *testing.T) {
 
 func TestRowsWithoutAnIDSeeEachOtherAndChangeNoLiveCount(t *testing.T) {
 	now := startTime
-	c := newCountingChecker(t, NewVelocityCounters(1000), oneLimit(dailyLimit, "deny"), &now)
+	c := newCountingChecker(t, NewVelocityCounters(1000, 0, 0), oneLimit(dailyLimit, "deny"), &now)
 	mustCheck(t, c, paymentBy(1, 1, 40_000))
 	for range 2 { // the second file does not see the first
 		var file FileRows
@@ -119,7 +119,7 @@ func TestSharedIdentifierStandsOnlyForAPartyWithoutABetterOne(t *testing.T) {
 		{"only an agent", "payee.amount_1h > 0", func(int) []Subject { return []Subject{agent} }, risk.Deny},
 	} {
 		now := startTime
-		checker := newCountingChecker(t, NewVelocityCounters(1000), oneLimit(c.when, "deny"), &now)
+		checker := newCountingChecker(t, NewVelocityCounters(1000, 0, 0), oneLimit(c.when, "deny"), &now)
 		mustCheck(t, checker, newPayment(1, c.subjects(1)...))
 		if got := mustCheck(t, checker, newPayment(2, c.subjects(2)...)).Advice; got != c.want {
 			t.Errorf("%s: got %s, want %s", c.name, got, c.want)

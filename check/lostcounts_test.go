@@ -20,7 +20,7 @@ type spending struct {
 }
 
 func (s *spending) open(node int, saved *savedPortions) {
-	d := NewVelocityCountersWithMemory(4096, 0, s.bytes)
+	d := NewVelocityCounters(4096, 0, s.bytes)
 	d.TrackChanges()
 	saved.load(s.t, d, *s.now)
 	s.nodes[node] = newCountingChecker(s.t, d, s.rules, s.now)
@@ -113,7 +113,7 @@ func TestEvictedPaymentsStillLimitTheirPayer(t *testing.T) {
 		{"a busy payer's day", "payer.paid_amount_today + payment.amount > 200000", 200},
 	} {
 		now := startTime - startTime%dayMillis + dayMillis
-		checker := newCountingChecker(t, NewVelocityCountersWithMemory(4096, 0, 256<<10), oneLimit(c.when, "deny"), &now)
+		checker := newCountingChecker(t, NewVelocityCounters(4096, 0, 256<<10), oneLimit(c.when, "deny"), &now)
 		for id := range c.earlier {
 			mustCheck(t, checker, paymentBy(id, 1, 1000))
 		}

@@ -95,8 +95,10 @@ func (r *RowReader) skipIfRefund(row *Row, cellAt func(col int) string) bool {
 	isRefundType := func(col int) bool {
 		return typeTitles[NormaliseTitle(r.layout.titles[col])] != "" && IsRefundType(cellAt(col))
 	}
-	if r.findings.finding.IsFinding() || r.options.AreOutcomes || !slices.ContainsFunc(r.unreviewedColumns, isRefundType) ||
-		outcome.Parse(ParsePaymentResult(CellByField(r.Columns, row, "result"))).IsFinding() {
+	if r.findings.finding.IsFinding() || !slices.ContainsFunc(r.unreviewedColumns, isRefundType) {
+		return false
+	}
+	if CellByField(r.Columns, row, "fraud") != "" || outcome.Parse(ParsePaymentResult(CellByField(r.Columns, row, "result"))).IsFinding() {
 		return false
 	}
 	r.countSkipped(skipReasonRefund)

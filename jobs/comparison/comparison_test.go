@@ -114,7 +114,7 @@ func TestEachPaymentCountsOnce(t *testing.T) {
 		"two cards with one phone":   {[]string{"T allow payer.phone=p payer.card=y", "T deny payer.phone=p payer.card=x"}, 2, 1},
 		"a coupon lowers the amount": {[]string{"T allow phase=in", "T allow larger"}, 1, 0},
 		"an id of last month":        {[]string{"T allow", "T allow old"}, 2, 0},
-		"a retry without an id":      {[]string{"- allow payee.merchant=a payer.card=x", "- deny payee.merchant=a payer.card=x"}, 1, 1},
+		"two checks without an id":   {[]string{"- allow payee.merchant=a payer.card=x", "- deny payee.merchant=a payer.card=x"}, 2, 1},
 		"the amount is named before": {[]string{"T allow phase=in no-amount", "T allow"}, 1, 0},
 	} {
 		r := compare(t, nodeWith(c.answers...))

@@ -77,7 +77,7 @@ func TestPageOfIdentifiers(t *testing.T) {
 	page := &strings.Builder{}
 	page.WriteString(`# Identifier formats
 
-An identifier has a kind and a value: ` + "`--kind ip 192.0.2.1`, `--subject payee.phone=13800138000`" + `. risknet converts each value to a normal form, so that [different spellings](#other-spellings) match the same listing. It then replaces the normal form with a token (a keyed hash). Only the token is stored and shared with other institutions. This page is generated from the tests of package [token](../../token) by ` + "`go generate ./docs`" + `.
+An identifier has a kind and a value: ` + "`--kind ip 192.0.2.1`, `--subject payee.phone=13800138000`" + `. risknet converts each value to a normal form, so that [different spellings](#other-spellings) match the same listing. It then replaces the normal form with a token (a keyed hash). Only the token is stored and shared with other institutions. This page is generated from the tests of package [token](../../risk/token) by ` + "`go generate ./docs`" + `.
 
 For every kind, whitespace and quotation marks around the value are ignored. So is a leading apostrophe or backtick, which people add to make a spreadsheet treat a number as text. Merchant, terminal, store, account, device and mini program identifiers must not contain a double quote or backtick. A value is rejected if it is empty, is not UTF-8, or contains a control character.
 

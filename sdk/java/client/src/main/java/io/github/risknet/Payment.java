@@ -156,7 +156,7 @@ public final class Payment {
     return new Request("Checks/Check", body, request, traceparent);
   }
 
-  /** Gives a payment without an id a random one. So it counts once, even if it reaches two nodes. */
+  /** Gives a payment without an id a random one, so that two nodes count it once. */
   private Payment withId() {
     if (!MISSING_ID.matcher(transactionId()).matches()) {
       return this;
