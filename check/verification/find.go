@@ -86,8 +86,12 @@ func (r Records) TakeRetry(p *Payment, newestLeaf uint64) (Match, bool) {
 	if !ok || m.leaf < newestLeaf {
 		return Match{}, false
 	}
+	if p.IsAttempt && p.TransactionID == "" { // no later check can be about this payment
+		const nobody = 2 // the hash of an id is odd
+		return m, m.holder.CompareAndSwap(0, nobody)
+	}
 	id := maphash.String(holderSeed, p.TransactionID) | 1
-	if p.IsAttempt && p.TransactionID != "" {
+	if p.IsAttempt {
 		m.holder.CompareAndSwap(0, id)
 	}
 	holder := m.holder.Load()
