@@ -67,6 +67,9 @@ func authorize(checker *Checker, checks []*payment.Check[*Query], o payment.Outc
 	}
 	corrections := map[outcome.Result]Correction{outcome.Approved: Approved, outcome.Declined: Declined}
 	to := payment.Assign(payment.Group(checks), o)
+	if to.IsStale {
+		return
+	}
 	for _, c := range to.Checks {
 		to.Payment.AddOutcome(c, o)
 		if q := *c.Source; to.Payment.HasAmount(c.Amount) {

@@ -3,6 +3,7 @@ package check
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"testing"
 
 	"github.com/risknet/risknet/risk"
@@ -94,11 +95,18 @@ func TestLimitsHoldWithAQuarterOfTheMemory(t *testing.T) {
 			s.copyTo(1)
 			s.verify(1, "at a new node")
 
-			s.saved = savedPortions{}
-			s.saved.save(s.nodes[0].VelocityCounters(), now, true)
-			s.bytes *= 7
+			s.bytes *= 70
 			s.open(0, &s.saved)
 			s.verify(0, "with more memory")
+
+			before := len(slices.Concat(s.saved.portions...))
+			s.saved = savedPortions{}
+			s.saved.save(s.nodes[0].VelocityCounters(), now, true)
+			if after := len(slices.Concat(s.saved.portions...)); after > before {
+				t.Errorf("the saved counters have grown from %d to %d bytes", before, after)
+			}
+			s.open(0, &s.saved)
+			s.verify(0, "after another restart")
 		})
 	}
 }

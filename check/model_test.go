@@ -75,6 +75,13 @@ type model struct {
 	setbacks map[modelSubject][]*modelSetback
 	habits   map[modelSubject]map[string]*modelHabit
 	orders   map[string][]*modelPayment // by transaction id, oldest first
+
+	signsByDay map[modelDay]int64
+}
+
+type modelDay struct {
+	subject modelSubject
+	day     int64
 }
 
 type modelSubject struct {
@@ -212,10 +219,17 @@ func (m *model) add(q *Query, now int64) *modelPayment {
 		wasUsual := e.isUsual
 		e.isUsual = !isDenied && q.Payment.MCC != largeMCC
 		if passesAgain := wasUsual && !e.declined && e.isUsual; isRetry && !isDenied && !passesAgain {
+			if e.isSign && e.at/dayMillis != now/dayMillis {
+				m.addSign(s, e.at, -1)
+				m.addSign(s, now, 1)
+			}
 			e.at = now
 		}
 		e.isDenied, e.declined = isDenied, false
-		e.isSign = e.isSign || q.Payment.MCC == largeMCC && (wasUsual || !isRetry)
+		if !e.isSign && q.Payment.MCC == largeMCC && (wasUsual || !isRetry) {
+			e.isSign = true
+			m.addSign(s, e.at, 1)
+		}
 		h := m.habit(s, p.currency, now)
 		if wasUsual {
 			h.add(oldAmount, -1)
@@ -338,14 +352,16 @@ func (m *model) facts(q *Query, s modelSubject, now int64, eighths time.Duration
 	return v
 }
 
-// signs returns the number of an account's signs in the last seven UTC days, at most two for each day.
+// addSign changes the signs of a UTC day, which keeps at most two.
+func (m *model) addSign(s modelSubject, at, change int64) {
+	day := modelDay{s, at / dayMillis}
+	m.signsByDay[day] = max(0, min(2, m.signsByDay[day]+change))
+}
+
+// signs returns the number of an account's signs in the last seven UTC days.
 func (m *model) signs(s modelSubject, now int64) (count int64) {
-	var perDay [7]int64
-	for _, e := range m.lists[s] {
-		if age := now/dayMillis - e.at/dayMillis; e.isSign && s.kind == risk.KindAccount && age < 7 && perDay[age] < 2 {
-			perDay[age]++
-			count++
-		}
+	for age := int64(0); age < 7 && s.kind == risk.KindAccount; age++ {
+		count += m.signsByDay[modelDay{s, now/dayMillis - age}]
 	}
 	return count
 }

@@ -54,7 +54,7 @@ func runModel(t *testing.T, checks int, bytes int64) *modelRun {
 	tr := &traffic{rng: rand.New(rand.NewPCG(1, 67)), now: startTime}
 	r := &modelRun{pair: &pair{t: t, now: &tr.now}, traffic: tr, bytes: bytes, model: &model{
 		lists: map[modelSubject][]*modelEntry{}, setbacks: map[modelSubject][]*modelSetback{},
-		habits: map[modelSubject]map[string]*modelHabit{}, orders: map[string][]*modelPayment{},
+		habits: map[modelSubject]map[string]*modelHabit{}, orders: map[string][]*modelPayment{}, signsByDay: map[modelDay]int64{},
 	}}
 	r.open(0)
 	r.open(1)

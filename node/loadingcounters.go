@@ -12,8 +12,8 @@ import (
 	"github.com/risknet/risknet/node/base/env"
 )
 
-// After a start, a node loads its velocity counters in the background. Only its own files delay it, and it skips
-// damaged ones. It does not wait for siblings, because they may be down.
+// After a start, a node loads its velocity counters in the background. It skips damaged files, and then copies from
+// the siblings that answer.
 
 var errLoadingCounters = errors.New("not ready: the velocity counters are still loading")
 

@@ -139,7 +139,7 @@ func (n *fakeTimeNetwork) addCountingNode(i int, calls *atomic.Int64) {
 	}, nil, nil)
 }
 
-// countCalls starts a server that implements no call.
+// countCalls starts a server that refuses every call, as a member refuses those for the hub.
 func (n *fakeTimeNetwork) countCalls(institution, name, address string, calls *atomic.Int64) {
 	listener, err := n.wires.Listen(name, address)
 	if err != nil {
@@ -149,7 +149,7 @@ func (n *fakeTimeNetwork) countCalls(institution, name, address string, calls *a
 	server := grpc.NewServer(grpc.Creds(credentials.NewServerTLSFromCert(&certificate)),
 		grpc.UnknownServiceHandler(func(any, grpc.ServerStream) error {
 			calls.Add(1)
-			return status.Error(codes.Unimplemented, "")
+			return status.Error(codes.FailedPrecondition, "")
 		}))
 	go func() { _ = server.Serve(listener) }()
 	n.t.Cleanup(server.Stop)

@@ -112,14 +112,14 @@ func TestNamedListActsThroughOwnRulesAtAllNodes(t *testing.T) {
 	}
 }
 
-func TestFirstNamedListNeedsAValidNameAndAllNodes(t *testing.T) {
+func TestFirstNamedListNeedsAValidNameButNotAllNodes(t *testing.T) {
 	t.Parallel()
 	n, c, _ := startSiblings(t)
 	if _, err := syncNamedList(t, c, "VIP", "vip.txt", "203.0.120.1\n"); !strings.Contains(fmt.Sprint(err), "is not a valid list name") {
 		t.Errorf("a wrong name gives %v", err)
 	}
 	must(t, n.Kill("n3"))
-	if _, err := syncNamedList(t, c, "vip", "vip.txt", "203.0.120.1\n"); !strings.Contains(fmt.Sprint(err), "n3 is not responding") {
+	if _, err := syncNamedList(t, c, "vip", "vip.txt", "203.0.120.1\n"); err != nil {
 		t.Errorf("a node that is down gives %v", err)
 	}
 }

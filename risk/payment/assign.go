@@ -29,6 +29,9 @@ func Assign[S any](candidates []*Payment[S], reported Outcome) Assignment[S] {
 	candidates = slices.SortedStableFunc(slices.Values(candidates), func(a, b *Payment[S]) int {
 		return cmp.Compare(a.Last().eventMs(), b.Last().eventMs())
 	})
+	if p := notifiedAgain(candidates, reported); p != nil {
+		return Assignment[S]{Payment: p, Checks: p.AllChecks(), IsStale: true}
+	}
 	var p *Payment[S]
 	var checks []*Check[S]
 	if reported.isAuthorization() && slices.ContainsFunc(candidates, (*Payment[S]).IsCounted) {
@@ -51,6 +54,29 @@ func Assign[S any](candidates []*Payment[S], reported Outcome) Assignment[S] {
 	return Assignment[S]{Payment: p, Checks: slices.Concat(checks, p.Others)}
 }
 
+// notifiedAgain returns the approved payment whose repeated notification an authorization result is about, or nil. A
+// decline of that duplicate must not undo the payment.
+func notifiedAgain[S any](candidates []*Payment[S], reported Outcome) (notified *Payment[S]) {
+	if !reported.isAuthorization() || candidates[len(candidates)-1].isOpen() {
+		return nil
+	}
+	newestMs := candidates[len(candidates)-1].Last().eventMs()
+	for _, p := range candidates {
+		for _, c := range p.Others {
+			isBefore := reported.AtMs == 0 || !c.Follows(reported)
+			if c.IsPayment() && !c.IsPast && isBefore && c.AtMs > newestMs {
+				notified, newestMs = p, c.AtMs
+			}
+		}
+	}
+	return notified
+}
+
+// isOpen reports whether the payment may have been paid, and has no result yet.
+func (p *Payment[S]) isOpen() bool {
+	return p.IsCounted() && p.IsPaid() && p.Authorization() == outcome.None
+}
+
 // loweredAttempt returns the attempt that a check in the phase in has tried in vain to raise back to the amount of p,
 // or nil. That check is grouped with p, but its decline must release the lower amount.
 func loweredAttempt[S any](candidates []*Payment[S], p *Payment[S], in *Check[S]) (lowered *Payment[S]) {
@@ -70,8 +96,7 @@ func loweredAttempt[S any](candidates []*Payment[S], p *Payment[S], in *Check[S]
 // plausible keeps an approval away from a refused attempt, as long as another one may have been paid and has no
 // result yet.
 func plausible[S any](candidates []*Payment[S], reported Outcome) []*Payment[S] {
-	isOpen := func(p *Payment[S]) bool { return p.IsCounted() && p.IsPaid() && p.Authorization() == outcome.None }
-	if reported.Result != outcome.Approved || !slices.ContainsFunc(candidates, isOpen) {
+	if reported.Result != outcome.Approved || !slices.ContainsFunc(candidates, (*Payment[S]).isOpen) {
 		return candidates
 	}
 	return slices.DeleteFunc(slices.Clone(candidates), func(p *Payment[S]) bool { return p.IsRefused() && !p.IsPaid() })

@@ -41,7 +41,7 @@ func (b *busySubject) remove(p *Payment, at int64, isPaid bool) {
 	if isPaid {
 		b.setPaid(p, at, false)
 	}
-	if known := b.parties.find(p.Party); known != nil && known.last <= toSeconds(at+tickMillis) {
+	if known := b.parties.find(p.Party); known != nil && toSeconds(at) <= known.last && known.last <= toSeconds(at+tickMillis) {
 		known.last, known.before = known.before, 0
 	}
 }
@@ -66,7 +66,7 @@ func (s *Store) updateParty(sh *shard, p *Payment, earlier *countedPayment) bool
 	if b := s.touchBusy(sh, p.Subject); b != nil {
 		at := earlier.countedAt(p)
 		if known := b.parties.find(p.Party); p.IsFirstParty && (known == nil || known.last < toSeconds(at)) {
-			b.parties.add(p.Party, at, p.Now)
+			b.parties.add(p.Party, min(at+tickMillis-1, p.Now), p.Now) // a window may be too long, but never too short
 		}
 	} else if e := s.touchOwnRecent(sh, p, earlier); e != nil && (e.party == 0 || p.IsBetterParty) {
 		e.party = p.Party

@@ -207,10 +207,19 @@ func (s *Store) AddLost(p *Payment, facts *rules.Velocity) (isRaised bool) {
 func (s *Store) addLostOf(subject uint64, p *Payment, facts *rules.Velocity) (isRaised bool) {
 	sh := s.lock(subject)
 	defer sh.mu.Unlock()
-	if sh.lost == nil {
-		return false
+	if sh.lost != nil {
+		isRaised = sh.lost[s.lostIndex(subject)].addTo(facts, subject, p)
 	}
-	part, cells := &sh.lost[s.lostIndex(subject)], cellsOf(subject, p.Currency)
+	for i := range sh.inherited {
+		if part := sh.inherited[i].of(subject); part != nil && part.addTo(facts, subject, p) {
+			isRaised = true
+		}
+	}
+	return isRaised
+}
+
+func (part *lostPart) addTo(facts *rules.Velocity, subject uint64, p *Payment) (isRaised bool) {
+	cells := cellsOf(subject, p.Currency)
 	add := func(fact *int64, lost int64) {
 		*fact, isRaised = addCapped(*fact, lost), isRaised || lost > 0
 	}

@@ -153,6 +153,8 @@ func (r *Restorer) addRecent(e *recentPayment) {
 	}
 	switch {
 	case known == nil && s.isCovered(sh, e.subject, e.at):
+		sh.noteLoss(e.at, r.clock.Now)
+	case known == nil && sh.isInherited(e.subject, e.at):
 	case known == nil && e.at > sh.lostUntil:
 		s.list(sh, e, &r.clock)
 	case known == nil:
@@ -176,7 +178,7 @@ func (r *Restorer) addBusy(subject uint64, saved *busySubject) {
 	s := r.store
 	sh := s.lock(subject)
 	defer sh.mu.Unlock()
-	if s.isCovered(sh, subject, saved.last) {
+	if s.isCovered(sh, subject, saved.last) || sh.isInherited(subject, saved.last) {
 		return
 	}
 	if r.isCopy {

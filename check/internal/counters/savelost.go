@@ -2,26 +2,30 @@ package counters
 
 import "encoding/binary"
 
-// lostPartsPerGroup fit into half a portion, even with the sketches of all windows.
-const lostPartsPerGroup = 4
+// lostPartsPerGroup fit into half a portion, even with inherited parts and the sketches of all windows.
+const lostPartsPerGroup = 2
 
 // IsLostPortion reports whether a portion holds bounds of evicted payments, which v0.9.0 cannot load.
 func IsLostPortion(portion []byte) bool { return len(portion) > 0 && portion[0] == lostPortion }
 
 func (s *Store) writeLostGroup(w *portionWriter, sh *shard, group int) {
 	for i := group * lostPartsPerGroup; i < min((group+1)*lostPartsPerGroup, len(sh.lost)); i++ {
-		part := &sh.lost[i]
-		part.dropExpired(w.bounds.earliest)
-		if len(part.sketches) == 0 || !w.isWhole && !part.hasUnsaved {
-			continue
-		}
-		part.hasUnsaved = part.hasUnsaved && w.isCopy
-		for _, k := range part.sketches {
-			w.data = binary.AppendUvarint(w.data, uint64(s.allLostParts()))
-			w.data = binary.AppendUvarint(w.data, uint64(sh.index*s.limits.lostParts+i))
-			w.data = binary.AppendVarint(w.data, part.coveredUntil)
-			w.data = k.appendTo(w.data)
-		}
+		w.writeLostPart(&sh.lost[i], uint64(s.allLostParts()), uint64(sh.index*s.limits.lostParts+i))
+	}
+	s.writeInherited(w, sh, group)
+}
+
+func (w *portionWriter) writeLostPart(part *lostPart, all, index uint64) {
+	part.dropExpired(w.bounds.earliest)
+	if !w.isWhole && !part.hasUnsaved {
+		return
+	}
+	part.hasUnsaved = part.hasUnsaved && w.isCopy
+	for _, k := range part.sketches {
+		w.data = binary.AppendUvarint(w.data, all)
+		w.data = binary.AppendUvarint(w.data, index)
+		w.data = binary.AppendVarint(w.data, part.coveredUntil)
+		w.data = k.appendTo(w.data)
 	}
 }
 
@@ -35,7 +39,7 @@ func (k *lostSketch) appendTo(dst []byte) []byte {
 	return dst
 }
 
-// addLost merges a sketch into each part whose hashes overlap with those of the saved part.
+// addLost merges a sketch into each part whose hashes overlap with those of the saved part, or inherits it.
 func (r *Restorer) addLost(in *reader) {
 	const maxParts = 1 << 31
 	parts, index, coveredUntil := in.uvarint(), in.uvarint(), in.varint()
@@ -48,12 +52,21 @@ func (r *Restorer) addLost(in *reader) {
 		return
 	}
 	s, own := r.store, uint64(r.store.allLostParts())
+	perShard := uint64(s.limits.lostParts)
 	for i := index * own / parts; i*parts < (index+1)*own; i++ {
-		sh := &s.shards[int(i)/s.limits.lostParts]
+		sh := &s.shards[i/perShard]
 		sh.mu.Lock()
-		part := s.touchLost(sh, int(i)%s.limits.lostParts)
+		var part *lostPart
+		if parts < own {
+			part = sh.inheritedPart(parts, index)
+			part.hasUnsaved = true
+			s.touchGroup(ofLost, sh, s.savingGroup(sh, parts, index))
+			i += perShard - 1 - i%perShard // once for each shard
+		} else {
+			part = s.touchLost(sh, int(i%perShard))
+		}
 		part.sketch(saved.measure, saved.expires).merge(&saved)
-		if parts == own { // otherwise the part may include subjects that the saved one does not cover
+		if parts <= own { // otherwise the part includes subjects that the saved one does not cover
 			part.coveredUntil = max(part.coveredUntil, coveredUntil)
 		}
 		sh.mu.Unlock()

@@ -59,6 +59,7 @@ type shard struct {
 	habits    habitTable
 	counts    subjectTable
 	lost      []lostPart // nil until a payment is evicted that a rule needs
+	inherited []inheritedParts
 
 	savedLostUntil int64
 }

@@ -31,7 +31,7 @@ func chinesePath(page string) string { return strings.TrimSuffix(page, ".md") + 
 // repositoryFiles returns the paths of all files but those that git or a build has made.
 func repositoryFiles(t *testing.T) (paths []string) {
 	t.Helper()
-	made := []string{".git", "node_modules", "dist", "try", ".pages"}
+	made := []string{".git", "node_modules", ".venv", "dist", "try", ".pages"}
 	err := filepath.WalkDir(".", func(path string, entry fs.DirEntry, err error) error {
 		switch {
 		case err != nil:
@@ -69,7 +69,7 @@ func TestPagesThatProgramsNameExist(t *testing.T) {
 	extensions := []string{".go", ".po", ".proto", ".html", ".service", ".sh", ".yml", ".yaml", ".json", ".java", ".py"}
 	names := 0
 	for _, path := range repositoryFiles(t) {
-		isFrozen := strings.HasPrefix(path, "released/") || strings.HasPrefix(path, "testnet/frozen/testdata/")
+		isFrozen := strings.HasPrefix(path, "testnet/released/v") || strings.HasPrefix(path, "testnet/frozen/testdata/")
 		isText := slices.Contains(extensions, filepath.Ext(path)) || strings.HasPrefix(path, ".ci/")
 		if isFrozen || !isText || strings.HasSuffix(path, "_test.go") {
 			continue

@@ -53,6 +53,7 @@ type network struct {
 
 type testNode struct {
 	checker *check.Checker
+	keeper  *Keeper
 	conn    *grpc.ClientConn
 	payers  atomic.Int64 // calls of onAllowed
 	kill    func()
@@ -121,6 +122,7 @@ func (n *network) start(i int, countsNothing bool) *testNode {
 		e := &env.Env{ID: id, Identity: identity.Identity{Institution: "bank"}, Log: slog.New(slog.DiscardHandler), Now: time.Now, Dial: n.dial}
 		e.Nodes = func() ([]*risk.NodeRecord, error) { return n.records, nil }
 		s.keeper = New(e, checker, func(*check.Query) { node.payers.Add(1) })
+		node.keeper = s.keeper
 		running.Go(func() { _ = s.keeper.Run(ctx) })
 	}
 	listener, server := bufconn.Listen(1<<20), grpc.NewServer(grpc.WaitForHandlers(true))
@@ -251,6 +253,9 @@ func TestNodeDoesNotWaitForASiblingThatCannotHelp(t *testing.T) {
 			node := n.start(0, false)
 			pass(maxWaitForCopy - time.Second)
 			n.expect(node, 0, true)
+			if node.keeper.IsStarting() {
+				t.Error("a sibling that is down keeps the node from being ready")
+			}
 			pass(3 * time.Second)
 			n.expect(node, 0, false)
 		})

@@ -22,7 +22,7 @@ const (
 	retryPause = siblings.Interval
 	// maxSilence is how long a follower waits for a response.
 	maxSilence = 3 * heartbeat
-	// maxWaitForCopy is how long a node without counters says that they are incomplete while no sibling
+	// maxWaitForCopy is how long a node without counters is stale for limits while no sibling
 	// answers. After that its own counts are all that the institution has.
 	maxWaitForCopy = 10 * time.Minute
 )
@@ -34,12 +34,13 @@ type Keeper struct {
 	counters  *check.VelocityCounters // nil if the node counts nothing
 	onAllowed func(*check.Query)
 
-	// firstSiblings has the siblings that the node had when it first found its own record. Only they
-	// can have counted payments that it has missed. It is nil until then.
-	firstSiblings map[risk.ID]bool
+	// hasRecord is set once the node has found its own record. Only the siblings that it had then can have counted
+	// payments that it has missed.
+	hasRecord bool
 
 	mu        sync.Mutex
 	awaited   map[risk.ID]bool // siblings without whose copy the counts are incomplete
+	starting  map[risk.ID]bool // those whose first call has neither failed nor brought its copy
 	waitUntil time.Time        // until then, a sibling is awaited even if it does not answer
 }
 
@@ -48,7 +49,7 @@ type Keeper struct {
 func New(e *env.Env, checker *check.Checker, onAllowed func(*check.Query)) *Keeper {
 	k := &Keeper{
 		env: e, checker: checker, counters: checker.VelocityCounters(), onAllowed: onAllowed,
-		awaited: map[risk.ID]bool{},
+		awaited: map[risk.ID]bool{}, starting: map[risk.ID]bool{},
 	}
 	if k.counters == nil {
 		return k
@@ -72,11 +73,13 @@ func (k *Keeper) findSiblings() (found []*risk.NodeRecord, ok bool) {
 			k.counters.StartFeed()
 		}
 	}
-	if k.firstSiblings == nil {
-		k.firstSiblings = map[risk.ID]bool{}
+	if !k.hasRecord {
+		k.hasRecord = true
 		for _, sibling := range found {
-			k.firstSiblings[sibling.Node] = true
 			k.setAwaited(sibling.Node, true)
+			k.mu.Lock()
+			k.starting[sibling.Node] = true
+			k.mu.Unlock()
 		}
 	}
 	return found, true
@@ -89,8 +92,17 @@ func (k *Keeper) setAwaited(sibling risk.ID, isAwaited bool) {
 		k.awaited[sibling] = true
 	} else {
 		delete(k.awaited, sibling)
+		delete(k.starting, sibling)
 	}
 	k.counters.SetIncomplete(len(k.awaited) > 0)
+}
+
+// IsStarting reports whether the node is taking its first copy. A rolling restart must wait for that, or both nodes
+// would be stale. A sibling that is down does not count.
+func (k *Keeper) IsStarting() bool {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return len(k.starting) > 0
 }
 
 // Run follows each sibling until ctx is done.
@@ -104,7 +116,7 @@ func (k *Keeper) Run(ctx context.Context) error {
 	for ctx.Err() == nil {
 		size := k.checker.Load().Head.Size
 		found, ok := k.findSiblings()
-		if k.firstSiblings == nil { // the node answers as soon as it has its record, so do not be late
+		if !k.hasRecord { // the node answers as soon as it has its record, so do not be late
 			soon, cancel := context.WithTimeout(ctx, siblings.Interval)
 			_, _ = k.checker.Wait(soon, size+1)
 			cancel()
@@ -156,6 +168,7 @@ func (f *follower) handleFailure(err error) {
 	hasNoPayments := status.Code(err) == codes.Unimplemented // see errNoCounters
 	f.mu.Lock()
 	mustWait := time.Now().Before(f.waitUntil)
+	delete(f.starting, f.sibling)
 	f.mu.Unlock()
 	hasOverflowed := status.Code(err) == codes.Aborted // the next call brings a copy
 	if hasNoPayments || !mustWait && !hasOverflowed {
@@ -213,8 +226,8 @@ func (f *follower) applyPayments(resp *apiv1.FollowPaymentsResponse) error {
 
 // takeCopy applies the responses from resp on, and returns the first one after the copy.
 func (f *follower) takeCopy(resp *apiv1.FollowPaymentsResponse, recv func() (*apiv1.FollowPaymentsResponse, error)) (_ *apiv1.FollowPaymentsResponse, err error) {
-	// If only the sibling has started again, this node has missed at most its last second.
-	if resp.Feed == f.feed || f.feed == 0 && f.firstSiblings[f.sibling] {
+	// If the sibling has started again, it is stale itself, and this node must go on answering as it did without it.
+	if resp.Feed == f.feed {
 		f.setAwaited(f.sibling, true)
 	}
 	merged := f.checker.TakeCopy()

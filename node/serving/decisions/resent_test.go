@@ -79,14 +79,17 @@ func TestWonDisputeEndsItsChargeback(t *testing.T) {
 		{"dispute_won? charged_back?", "", 0},
 		{"charged_back dispute_won charged_back dispute_won?", "charged_back", 1},
 		{"charged_back dispute_won charged_back dispute_won", "", 0},
+		{"charged_back dispute_won confirmed_fraud", "confirmed_fraud", 1},
 		{"confirmed_fraud charged_back dispute_won", "confirmed_fraud", 1},
 		{"charged_back confirmed_fraud dispute_won", "confirmed_fraud", 1},
 		{"confirmed_good charged_back dispute_won", "confirmed_good", 0},
 	} {
-		node, frauds := newTinyNode(t), 0
-		node.OnReport = func(_ *apiv1.Decision, r check.Report) {
-			if frauds++; r.IsWithdrawn {
-				frauds -= 2
+		node, frauds, isCounted := newTinyNode(t), 0, map[string]bool{}
+		node.OnReport = func(_ *apiv1.Decision, r check.Report) { // like the counters, it counts an id once
+			if r.IsWithdrawn {
+				frauds--
+			} else if !isCounted[r.ID] {
+				frauds, isCounted[r.ID] = frauds+1, true
 			}
 		}
 		node.storeDecision(t, startTime, "acme", "T-1", "allow")

@@ -7,6 +7,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/sys/loop"
+	"github.com/risknet/risknet/risk"
 )
 
 // In a [Box], an entry's cursor is a plain position, which means nothing at another node. The API
@@ -15,6 +16,9 @@ import (
 // cursorTag returns the tag of this node's cursors. It changes with a rebuild or a loss of own data,
 // because the positions may then start again.
 func (k *Keeper) cursorTag() loop.CursorTag {
+	if k.checker.Load().Protocol() < risk.FirstProtocolWithDuties {
+		return 0 // the cursors that users have saved there have no tag
+	}
 	generation := ""
 	if k.OwnData != nil {
 		generation = k.OwnData.Generation

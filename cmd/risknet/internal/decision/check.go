@@ -35,10 +35,10 @@ payee.account, each row must fill at least one of them. A row without a payee is
 its other subjects already stop the payment. Use --no-subjects to accept rows without a subject or
 without a payee.
 
-The rows of a file count as payments, each at its own time, so they affect the decisions on later
-checks. Rows older than 30 days change only the usual amounts. A row with a transaction id does not
-count again while the node stores a decision on that payment. To backtest rules without changing
-anything, use "risknet replay FILE".`,
+Rows with a transaction id count as payments, each at its own time, so they affect the decisions on
+later checks. Other rows change no counter. Rows older than 30 days change only the usual amounts.
+A row does not count again while the node stores a decision on that payment. To backtest rules
+without changing anything, use "risknet replay FILE".`,
 		Example: "  risknet check --subject ip=203.0.113.9 --subject payee.account=0102/6222 --amount 500000 --currency CNY\n" +
 			"  risknet check --file payments.csv --column ip_address=ip --column payee=payee.account > answers.ndjson",
 		Args: cobra.NoArgs,

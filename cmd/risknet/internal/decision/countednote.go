@@ -11,7 +11,7 @@ import (
 	"github.com/risknet/risknet/risk/payment"
 )
 
-// noteCountedRows says that the rows of a file count as payments, unless none of them can. flags holds the fields
+// noteCountedRows says which rows of a file count as payments, unless none of them can. flags holds the fields
 // that all rows share.
 func noteCountedRows(cmd *cobra.Command, flags *apiv1.Payment, columns []client.Column) {
 	if flags.GetRefund() {

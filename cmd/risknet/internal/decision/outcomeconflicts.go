@@ -1,6 +1,7 @@
 package decision
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"fmt"
 
@@ -21,6 +22,7 @@ type outcomeConflictIndex map[[16]byte]indexedOutcome
 
 type indexedOutcome struct {
 	line, contradictingLine int32 // contradictingLine is 0 if there is no conflict
+	wonLine                 int32 // the first line with dispute_won, or 0
 	result                  paymentoutcome.Result
 	hasLaterRound           bool
 }
@@ -40,12 +42,15 @@ func (outcomes outcomeConflictIndex) add(o *apiv1.PaymentOutcome, columns []clie
 	id := [16]byte(hash[:])
 	entry, exists := outcomes[id]
 	entry.hasLaterRound = entry.hasLaterRound || isLaterRound(columns, row)
+	if result == paymentoutcome.DisputeWon {
+		entry.wonLine = cmp.Or(entry.wonLine, int32(row.Line))
+	}
 	switch {
 	case !exists:
 		entry.result, entry.line = result, int32(row.Line)
-	case entry.result == result || entry.contradictingLine != 0:
+	case entry.contradictingLine != 0:
 	case entry.result.IsDisputeStep() && result.IsDisputeStep() && !entry.hasLaterRound:
-		entry.result = paymentoutcome.DisputeWon
+	case entry.result == result && (entry.wonLine == 0 || result == paymentoutcome.DisputeWon):
 	default:
 		entry.contradictingLine = int32(row.Line)
 	}
@@ -53,13 +58,16 @@ func (outcomes outcomeConflictIndex) add(o *apiv1.PaymentOutcome, columns []clie
 	return entry
 }
 
-// resolve returns an error if the outcome conflicts with another line. A chargeback that another line wins becomes that win.
+// resolve returns an error if the outcome conflicts with another line. A chargeback below its win becomes that
+// win, because the node would take it for a second one.
 func (outcomes outcomeConflictIndex) resolve(o *apiv1.PaymentOutcome, columns []client.Column, row *client.Row) error {
 	entry := outcomes.add(o, columns, row)
 	if entry.contradictingLine != 0 {
 		return problem.Errorf("result: lines %d and %d have conflicting results for the same payment; use different times, or remove one of the lines",
 			entry.line, entry.contradictingLine)
 	}
-	o.Result = entry.result.String()
+	if entry.wonLine != 0 && int(entry.wonLine) < row.Line {
+		o.Result = paymentoutcome.DisputeWon.String()
+	}
 	return nil
 }

@@ -50,6 +50,7 @@ func TestHoldCoversMoneyPaidAndNotReturned(t *testing.T) {
 	}{
 		{"coupon", "pre 520, in 500 approved", 500},
 		{"clicked twice", "pre 500 approved, pre 500 declined", 500},
+		{"notified twice", "pre 500, in 500 approved, in 500 approved", 500},
 		{"charged twice", "pre 500 approved, pre 500 approved", 1000},
 		{"retry", "pre 500 declined, pre 500 approved", 500},
 		{"two cards", "pre 500 card=a phone=p approved, pre 300 card=b phone=p approved", 800},
