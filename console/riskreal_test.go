@@ -65,14 +65,14 @@ func TestIdentityCheckIsNotRepeated(t *testing.T) {
 	}
 	pay := func() string {
 		return web.get(200, checkPayment(t, member,
-			"payer.phone", "13900139000", "device", "a8f5f167f44f4964e6c998dee827110c", "payee.phone", "13800138001"))
+			"transaction_id", "T-1", "payer.phone", "13900139000", "device", "a8f5f167f44f4964e6c998dee827110c", "payee.phone", "13800138001"))
 	}
 	form := identityForm.FindString(pay())
 	if form == "" {
 		t.Fatal("answer page has no identity check button")
 	}
 	wantTexts(t, web.post(200, form), "check the payment again")
-	if page := pay(); identityForm.MatchString(page) || !strings.Contains(page, "the payer is already verified on this device") {
+	if page := pay(); identityForm.MatchString(page) || !strings.Contains(page, "the payer is already verified for this payment") {
 		t.Error("an identified payer is asked to verify again")
 	}
 }

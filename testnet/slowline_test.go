@@ -20,6 +20,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/risknet/risknet/client"
+	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/problem/readiness"
 	"github.com/risknet/risknet/node/base/config"
@@ -139,7 +140,7 @@ func (n *fakeTimeNetwork) addCountingNode(i int, calls *atomic.Int64) {
 	}, nil, nil)
 }
 
-// countCalls starts a server that refuses every call, as a member refuses those for the hub.
+// countCalls starts a server that has no messages, and refuses all other calls, as a member refuses those for the hub.
 func (n *fakeTimeNetwork) countCalls(institution, name, address string, calls *atomic.Int64) {
 	listener, err := n.wires.Listen(name, address)
 	if err != nil {
@@ -147,8 +148,11 @@ func (n *fakeTimeNetwork) countCalls(institution, name, address string, calls *a
 	}
 	certificate := n.issueNodeCertificate(institution, name)
 	server := grpc.NewServer(grpc.Creds(credentials.NewServerTLSFromCert(&certificate)),
-		grpc.UnknownServiceHandler(func(any, grpc.ServerStream) error {
+		grpc.UnknownServiceHandler(func(_ any, stream grpc.ServerStream) error {
 			calls.Add(1)
+			if method, _ := grpc.MethodFromServerStream(stream); method == apiv1.PartnerNodes_CopyMessages_FullMethodName {
+				return stream.SendMsg(&apiv1.CopyMessagesResponse{})
+			}
 			return status.Error(codes.FailedPrecondition, "")
 		}))
 	go func() { _ = server.Serve(listener) }()
