@@ -8,6 +8,7 @@ import (
 	"io"
 	"net/http"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -181,6 +182,25 @@ func TestLibrariesTreatTwoAnswersAsOnePayment(t *testing.T) {
 		if _, reply := d.call(t, "alerts", cursor); reply != cursor {
 			t.Errorf("after the cursor %s: %q", cursor, reply)
 		}
+	})
+}
+
+// Both copies of a hedged check then count as one payment, and two checks as two.
+func TestLibrariesGiveEachPaymentWithoutAnIDItsOwn(t *testing.T) {
+	n := startSuite(t, "30s")
+	n.startDrivers("enforce", n.ownNodes()).forEach(t, "missing ids", func(t *testing.T, d *driver) {
+		d.settle(t, goodMerchant, allowed)
+		merchant := "0102/without-id-" + d.name
+		for _, id := range []string{"null", "0"} {
+			_, _ = fmt.Fprintln(d.stdin, id, "check", merchant) // await notices a program that has ended
+			d.await(t, id)
+		}
+		eventually(t, func() (string, bool) {
+			stored := n.runAs("member-1", "decision", "list", "--subject", "payee.merchant="+merchant, "-o", "json")
+			ids := regexp.MustCompile(`auto-[\w-]+`).FindAllString(stored, -1)
+			slices.Sort(ids)
+			return stored, len(slices.Compact(ids)) == 2
+		})
 	})
 }
 

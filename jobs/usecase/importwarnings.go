@@ -161,9 +161,9 @@ func (w *Warnings) addLaterListings(ids []string) {
 
 func (w *Warnings) addSuspended(result *client.ImportResult) {
 	listings := i18n.Count(result.Suspended, "listing")
-	switch {
-	case result.Suspended == 0:
-	case result.Suspended == 1:
+	switch result.Suspended {
+	case 0:
+	case 1:
 		w.add(WarnStaySuspended, i18n.Textf("1 listing stays suspended by the hub. If this list is correct, ask the hub to resume the listing. Alternatively, undo the earlier import with \"risknet list undo\" and repeat this import"))
 	default:
 		w.add(WarnStaySuspended, i18n.Textf("%s stay suspended by the hub. If this list is correct, ask the hub to resume them. Alternatively, undo the earlier import with \"risknet list undo\" and repeat this import", listings))
