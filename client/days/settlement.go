@@ -311,11 +311,8 @@ func (d *settlementDefaults) recordWallet(columns []client.Column, row *client.R
 	}
 }
 
-// Warnings describes the cells that were not understood in the rows that were counted. Each warning
+// WarningTexts describes the cells that were not understood in the rows that were counted. Each warning
 // names a column and its most frequent values, with count and sum. Personal numbers are masked.
-func (s *SettlementReader) Warnings() []string { return englishLines(s.WarningTexts()) }
-
-// WarningTexts is like [SettlementReader.Warnings], but its texts can also be shown in Chinese.
 func (s *SettlementReader) WarningTexts() []i18n.Text {
 	return slices.Concat(
 		s.defaults.types.Describe(i18n.Textf("rows of these unknown types count as payments; remove them if they are not")),
@@ -570,11 +567,4 @@ func (n *WalletNamer) WarningText() i18n.Text {
 	}
 	return i18n.Textf("these names are unknown and are grouped as other wallets: %s; "+
 		"correct the names, or ask the hub to add them with risknet institution code add CODE NAME --kind wallet", shown)
-}
-
-func englishLines(texts []i18n.Text) (lines []string) {
-	for _, text := range texts {
-		lines = append(lines, text.String())
-	}
-	return lines
 }

@@ -153,11 +153,6 @@ type countedPayment struct {
 	parties Parties
 }
 
-// Add is like [Book.AddWithParties], for a payment whose payee and payer are unknown.
-func (b *Book) Add(transactionID string, paidAt time.Time, dims Dimensions, amount int64) error {
-	return b.AddWithParties(Parties{}, transactionID, paidAt, dims, amount)
-}
-
 // AddWithParties counts a payment unless it is a duplicate. A payment without a transaction ID is
 // never a duplicate.
 func (b *Book) AddWithParties(parties Parties, transactionID string, paidAt time.Time, dims Dimensions, amount int64) error {

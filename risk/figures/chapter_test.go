@@ -125,7 +125,7 @@ func TestDuplicatePaymentKeepsWallet(t *testing.T) {
 		got := ""
 		for _, wallet := range []string{c.first, c.second, c.first} {
 			// The field Words holds the figure's Dimensions.
-			if err := b.Add("T-1", noonOn("2026-12-03"), walletFigure(wallet, "TH", 0, 0).Dimensions, 100); err != nil {
+			if err := b.AddWithParties(Parties{}, "T-1", noonOn("2026-12-03"), walletFigure(wallet, "TH", 0, 0).Dimensions, 100); err != nil {
 				got = err.Error()
 			}
 		}

@@ -56,10 +56,10 @@ func TestRepeatedPaymentCountsOnce(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			var b Book
-			if err := b.Add("T-1", noonOn("2026-12-03"), app, 100); err != nil {
+			if err := b.AddWithParties(Parties{}, "T-1", noonOn("2026-12-03"), app, 100); err != nil {
 				t.Fatal(err)
 			}
-			err := b.Add(c.transactionID, noonOn(c.date), c.dims, c.amount)
+			err := b.AddWithParties(Parties{}, c.transactionID, noonOn(c.date), c.dims, c.amount)
 			if (err == nil) != (c.wantError == "") || err != nil && !strings.Contains(err.Error(), c.wantError) {
 				t.Errorf("got error %v, want %q", err, c.wantError)
 			}
@@ -70,7 +70,7 @@ func TestRepeatedPaymentCountsOnce(t *testing.T) {
 	}
 	var b Book
 	for range 2 {
-		if err := b.Add("", noonOn("2026-12-03"), app, 100); err != nil {
+		if err := b.AddWithParties(Parties{}, "", noonOn("2026-12-03"), app, 100); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -98,7 +98,7 @@ func TestReportTablesAddUpToThePayments(t *testing.T) {
 		book, want, wantCrossBorder := Book{}, map[string]Total{}, map[string]Total{}
 		for i, p := range payments {
 			for range rapid.IntRange(1, 3).Draw(t, "times") {
-				if err := book.Add(fmt.Sprint("T-", i), noonOn(fmt.Sprintf("2026-12-%02d", p.day)), p.dims, int64(p.amount)); err != nil {
+				if err := book.AddWithParties(Parties{}, fmt.Sprint("T-", i), noonOn(fmt.Sprintf("2026-12-%02d", p.day)), p.dims, int64(p.amount)); err != nil {
 					t.Fatal(err)
 				}
 			}
@@ -386,7 +386,7 @@ func BenchmarkBook(b *testing.B) {
 	b.ReportAllocs()
 	var book Book
 	for i := range b.N {
-		if err := book.Add(fmt.Sprint("2026120300000000", i), noonOn("2026-12-03"), domesticDims, 100); err != nil {
+		if err := book.AddWithParties(Parties{}, fmt.Sprint("2026120300000000", i), noonOn("2026-12-03"), domesticDims, 100); err != nil {
 			b.Fatal(err)
 		}
 	}

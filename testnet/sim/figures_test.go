@@ -57,7 +57,7 @@ func (c *dailyTotalsNetwork) closeDay(institution, date string, amount int64) er
 	var book figures.Book
 	day, err := time.ParseInLocation(time.DateOnly, date, time.Local)
 	if err == nil {
-		err = book.Add("", day, figures.Dimensions{Rail: "unionpay", Channel: "app", Scene: "domestic", Currency: "CNY"}, amount)
+		err = book.AddWithParties(figures.Parties{}, "", day, figures.Dimensions{Rail: "unionpay", Channel: "app", Scene: "domestic", Currency: "CNY"}, amount)
 	}
 	if err != nil {
 		c.Fatal(err)
