@@ -92,7 +92,7 @@ func (a *Archive) reportFraud(r *outcomeReport) {
 	}
 	changedAtMs := r.oldFinding.AtMs // tells this report from the payment's earlier ones
 	for _, o := range p.Outcomes {
-		if o.Result == outcome.DisputeWon {
+		if o.Result == outcome.DisputeWon && !wasFraud {
 			changedAtMs = max(changedAtMs, o.AtMs)
 		}
 	}

@@ -86,11 +86,14 @@ func TestWonDisputeEndsItsChargeback(t *testing.T) {
 	} {
 		node, frauds, isCounted := newTinyNode(t), 0, map[string]bool{}
 		node.OnReport = func(_ *apiv1.Decision, r check.Report) { // like the counters, it counts an id once
-			if r.IsWithdrawn {
+			switch {
+			case isCounted[r.ID]:
+			case r.IsWithdrawn:
 				frauds--
-			} else if !isCounted[r.ID] {
-				frauds, isCounted[r.ID] = frauds+1, true
+			default:
+				frauds++
 			}
+			isCounted[r.ID] = true
 		}
 		node.storeDecision(t, startTime, "acme", "T-1", "allow")
 		for word := range strings.FieldsSeq(c.results) {
