@@ -139,3 +139,31 @@ func TestEvictedPaymentsStillLimitTheirPayer(t *testing.T) {
 		}
 	}
 }
+
+func TestRestartCountsNoEvictedPaymentTwice(t *testing.T) {
+	const payers = 50
+	now := startTime - startTime%dayMillis + dayMillis
+	s := &spending{pair: &pair{t: t, now: &now}, bytes: 256 << 10}
+	s.rules = oneLimit(fmt.Sprintf("payer.paid_amount_today + payment.amount > %d", spendingLimit), "deny")
+	s.open(0, &s.saved)
+	for id := range payers {
+		mustCheck(t, s.nodes[0], paymentBy(id, 1+id, spendingLimit*6/10))
+	}
+	s.saved.save(s.nodes[0].VelocityCounters(), now, false)
+	for id := payers; s.nodes[0].FindMemoryShortage() == nil || id%100 != 0; id++ {
+		now += 100
+		mustCheck(t, s.nodes[0], paymentBy(id, 1+id, 10))
+	}
+	s.saved.save(s.nodes[0].VelocityCounters(), now, false)
+	s.bytes *= 8
+	s.open(0, &s.saved)
+	for payer := 1; payer <= payers; payer++ {
+		for amount, isAllowed := range map[int64]bool{spendingLimit * 3 / 10: true, spendingLimit / 2: false} {
+			q := paymentBy(-1, payer, amount)
+			q.IsLookUp = true
+			if got := mustCheck(t, s.nodes[0], q).Advice; (got == risk.Allow) != isAllowed {
+				t.Fatalf("payer %d gets %s for %d", payer, got, amount)
+			}
+		}
+	}
+}

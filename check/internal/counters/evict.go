@@ -36,7 +36,7 @@ func (s *Store) fitMemory(sh *shard, p *Payment) {
 			t.eviction.cutoff = t.chooseCutoff(p, s.loads.Load() != 0)
 		}
 		s.sweep(sh, p)
-		if t.eviction.step == 0 && sh.lost != nil && s.loads.Load() == 0 {
+		if sh.lost != nil && s.loads.Load() == 0 {
 			s.finishSweep(sh, p)
 		}
 	}
@@ -45,11 +45,18 @@ func (s *Store) fitMemory(sh *shard, p *Payment) {
 	}
 }
 
-// finishSweep evicts the payments whose blocks have moved past the sweep. The sketches then cover all up to its cutoff.
+// finishSweep evicts all payments up to the cutoff, which the sketches then cover. After half a sweep, a restore could
+// not tell which saved payments they have. Blocks can move past a sweep, so it repeats until one finds nothing.
 func (s *Store) finishSweep(sh *shard, p *Payment) {
-	for range sweepSteps {
-		s.sweep(sh, p)
+	for isDone := false; !isDone; {
+		isDone = true
+		for range sweepSteps {
+			if s.sweep(sh, p) {
+				isDone = false
+			}
+		}
 	}
+	sh.counts.eviction.step = 0
 	for i := range sh.lost {
 		sh.lost[i].dropExpired(s.boundsAt(p.Now).earliest)
 		if len(sh.lost[i].sketches) > 0 {
@@ -108,9 +115,9 @@ func (t *subjectTable) sampleTimes(times []int64, now int64) []int64 {
 	return times
 }
 
-// sweep takes one step. It visits the same share of each class, so that the freed blocks have the sizes that new
-// payments need.
-func (s *Store) sweep(sh *shard, p *Payment) {
+// sweep takes one step, and reports whether it has evicted anything. It visits the same share of each class,
+// so that the freed blocks have the sizes that new payments need.
+func (s *Store) sweep(sh *shard, p *Payment) bool {
 	t, now, newestDropped := &sh.counts, p.Now, int64(0)
 	cutoff, step := t.eviction.cutoff, t.eviction.step
 	t.eviction.step = (step + 1) % sweepSteps
@@ -140,6 +147,7 @@ func (s *Store) sweep(sh *shard, p *Payment) {
 		}
 	}
 	sh.noteLoss(newestDropped, now)
+	return newestDropped != 0
 }
 
 // keepBounds calls keepBound for the payments of a block that the sweep evicts.
