@@ -19,8 +19,8 @@ import (
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/status"
 
-	"github.com/risknet/risknet/client"
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/problem/readiness"
 	"github.com/risknet/risknet/node/base/config"
