@@ -36,7 +36,10 @@ func closeFile(file string, mappings ...string) string {
 		}
 	}
 	lines = append(lines, rows.Warnings()...)
-	return strings.Join(append(lines, s.Warnings()...), "\n")
+	for _, warning := range s.WarningTexts() {
+		lines = append(lines, warning.String())
+	}
+	return strings.Join(lines, "\n")
 }
 
 // matches reports whether got is want. In want, … stands for any text.
