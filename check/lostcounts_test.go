@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/risknet/risknet/internal/testkit/tier"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -64,14 +65,15 @@ func ordinaryAmount(rng *rand.Rand) int64 {
 
 func TestLimitsHoldWithAQuarterOfTheMemory(t *testing.T) {
 	const payments, payers = 20_000, 20_000
-	for fact, span := range map[string]int64{"paid_amount_today": dayMillis - 3_600_000, "amount_24h": dayMillis - 3_600_000, "amount_30d": 29 * dayMillis} {
+	spans := map[string]int64{"paid_amount_today": dayMillis - 3_600_000, "amount_24h": dayMillis - 3_600_000, "amount_30d": 29 * dayMillis}
+	for _, fact := range []string{"paid_amount_today", "amount_30d", "amount_24h"}[:tier.Count(1, 3)] {
 		t.Run(fact, func(t *testing.T) {
 			now, rng := startTime-startTime%dayMillis+dayMillis, rand.New(rand.NewPCG(1, 159))
 			s := &spending{pair: &pair{t: t, now: &now}, bytes: payments * bytesPerCount / 4, spent: make([]int64, 1+payers)}
 			s.rules = oneLimit(fmt.Sprintf("payer.%s + payment.amount > %d", fact, spendingLimit), "deny")
 			s.open(0, &s.saved)
 			for id := range payments {
-				now += span / payments
+				now += spans[fact] / payments
 				payer, amount := 1+rng.IntN(payers), ordinaryAmount(rng)
 				if s.spent[payer]+amount > spendingLimit {
 					continue
