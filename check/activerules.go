@@ -36,6 +36,11 @@ type activeRules struct {
 	stagedProgram *rules.Program         // a set on trial that does not affect the advice; may be nil
 	stagedNames   map[*rules.Rule]string // names in verdicts, such as "id@version"
 
+	counters     *VelocityCounters // may be nil
+	olderSets    []RuleSet         // those before formerSet, newest first
+	formerBraked []string          // ids of the rules that were braked in formerSet
+	waiting      waitingRules
+
 	periods []period // sorted by end; the last period never ends
 }
 
@@ -44,6 +49,7 @@ type period struct {
 	end           int64
 	program       *rules.Program    // the active set minus braked and disabled rules; may be nil
 	brakeFallback *rules.Program    // former rules that replace braked rules; may be nil
+	fallbacks     []*rules.Program  // brakeFallback, and the former versions of waiting rules
 	formerProgram *rules.Program    // the former set; nil after the first day
 	neededFacts   rules.NeededFacts // facts that these sets and the staged set read
 
@@ -78,7 +84,7 @@ func (c *Checker) compileRules(old *activeRules, b *Batch) *nextRules {
 		return nil
 	}
 	program, index := c.compileNewest(old, b.Rules)
-	sets := activeRules{program: program, rulesOff: b.Off}
+	sets := activeRules{program: program, rulesOff: b.Off, counters: c.config.Dynamics, olderSets: b.Rules[index+1:]}
 	switch {
 	case program == nil:
 	case index == 0:
@@ -118,6 +124,12 @@ func (n *nextRules) replace(old *activeRules) *activeRules {
 		if old.program != nil && next.program != nil && old.program.Hash() == next.program.Hash() && next.stopLimit <= old.stopLimit {
 			next.brakedRules = old.brakedRules
 		}
+		switch {
+		case old.program != nil && old.program.Version == next.formerSet.Version:
+			next.formerBraked = old.brakedRules
+		case old.formerSet.Version == next.formerSet.Version:
+			next.formerBraked = old.formerBraked
+		}
 		next.prepare(old, n.now)
 		n.cachedOld, n.cachedResult = old, &next
 	}
@@ -130,7 +142,8 @@ func (n *nextRules) replace(old *activeRules) *activeRules {
 // If the former set does not compile, no rule can be braked. The compile error is ignored, because
 // it was reported when that set was activated.
 func (a *activeRules) prepare(old *activeRules, now int64) {
-	if a.formerProgram = nil; a.formerSet.Version != 0 && (len(a.brakedRules) > 0 || now < a.activeSince+firstDay) {
+	a.waiting = a.counters.findWaiting(a.program, a.brakedRules, func() []EarlierSet { return a.earlierSets(old, now) }, now)
+	if a.formerProgram = nil; a.formerSet.Version != 0 && (len(a.brakedRules) > 0 || now < a.firstDayStart()+firstDay) {
 		a.formerProgram, _ = old.compile(a.formerSet)
 	}
 	a.amountRules = findAmountRules(a.program, a.formerProgram)
@@ -141,7 +154,7 @@ func (a *activeRules) prepare(old *activeRules, now int64) {
 	if a.formerProgram == nil {
 		a.brakedRules = nil
 	} else {
-		ends = append(ends, a.activeSince+firstDay)
+		ends = append(ends, a.firstDayStart()+firstDay)
 		for _, ruleOff := range a.formerRulesOff {
 			ends = append(ends, ruleOff.Until)
 		}
@@ -163,9 +176,9 @@ func (a *activeRules) newPeriodUntil(until int64) period {
 	}
 	p.utcOffsetMinutes = int16(a.program.UTCOffset() / time.Minute)
 	off, formerOff := rulesOffUntil(a.rulesOff, until), rulesOffUntil(a.formerRulesOff, until)
-	p.program = removeRules(a.program, slices.Concat(off, a.brakedRules))
+	p.program = a.waiting.running(a.program, slices.Concat(off, a.brakedRules))
 	p.neededFacts.Merge(a.program.NeededFacts())
-	if a.formerProgram != nil && until <= a.activeSince+firstDay {
+	if a.formerProgram != nil && until <= a.firstDayStart()+firstDay {
 		p.formerProgram = removeRules(a.formerProgram, formerOff)
 	}
 	if len(a.brakedRules) > 0 {
@@ -176,7 +189,33 @@ func (a *activeRules) newPeriodUntil(until int64) period {
 	if p.formerProgram != nil || p.brakeFallback != nil {
 		p.neededFacts.Merge(a.formerProgram.NeededFacts())
 	}
+	for _, fallback := range a.waiting.fallbacks(p.brakeFallback) {
+		p.fallbacks = append(p.fallbacks, removeRules(fallback, off))
+		p.neededFacts.Merge(fallback.NeededFacts())
+	}
 	return p
+}
+
+// firstDayStart returns when the set's last rule took effect. It is 0 if the set has no first day.
+func (a *activeRules) firstDayStart() int64 {
+	if a.activeSince == 0 {
+		return 0
+	}
+	return max(a.activeSince, a.waiting.filledAt)
+}
+
+// earlierSets returns the sets that were in force before a.program, newest first.
+func (a *activeRules) earlierSets(old *activeRules, now int64) (sets []EarlierSet) {
+	off := slices.Concat(a.formerBraked, rulesOffUntil(a.formerRulesOff, now))
+	for i, set := range append([]RuleSet{a.formerSet}, a.olderSets...) {
+		if set.Version == 0 || i > 0 && set.Version == a.formerSet.Version || len(sets) == MaxEarlierSets {
+			continue
+		}
+		if program, err := old.compile(set); err == nil { // an error was reported when that set was activated
+			sets, off = append(sets, EarlierSet{program, off}), nil
+		}
+	}
+	return sets
 }
 
 // replacementIDs returns the ids of the former set's rules that run in place of the braked rules.

@@ -90,7 +90,7 @@ func (w *workspace) reportFirstDay(q *Query) {
 	payment.Query, payment.Payer, payment.Payee = q, q.PayerIndex(), q.partyIndex(risk.RolePayee)
 	payment.Time, payment.Stops = w.now, payment.Stops[:0]
 	payment.Version, payment.TextHash = w.verdict.RulesVersion, w.verdict.RulesHash
-	payment.Since, payment.StopLimitPPM = w.view.rules.activeSince, w.view.rules.stopLimit
+	payment.Since, payment.StopLimitPPM = w.view.rules.firstDayStart(), w.view.rules.stopLimit
 	if w.verdict.Advice > risk.Observe && !w.isStoppedWithoutRules() {
 		before := w.foldFormerSet()
 		payment.Stops = w.appendRulesAddingDuties(payment.Stops, &before, &w.decision, w.unknownWord)

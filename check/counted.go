@@ -72,7 +72,7 @@ func (w *workspace) addCountedSubject(q *Query, i int, wants *rules.NeededFacts,
 	}
 	hash := w.countedHash(q, i)
 	subject.hash = max(1, w.view.counterHash(s, hash)^salt)
-	if former := formerHash(s); former != 0 {
+	if former := formerHash(q, i); former != 0 {
 		subject.former = w.view.counterHash(s, former) ^ salt
 	}
 	subject.partyRole = risk.RolePayer

@@ -14,6 +14,9 @@ func (w *workspace) markEarlierSubjects(q *Query, store *counters.Store) {
 	}
 	at, advice, subjects := q.FindEarlier(q)
 	w.payment.Earlier = counters.EarlierCheck{At: at, IsUsual: advice <= risk.Observe, IsDenied: advice == risk.Deny}
+	if w.attempt.FirstAt == 0 && !w.isRefund {
+		w.declared.wasCounted = subjects
+	}
 	for i := range w.countedSubjects {
 		s := &w.countedSubjects[i]
 		s.wasCounted = subjects>>s.subject&1 == 1
@@ -27,5 +30,5 @@ func (w *workspace) isRecognised(store *counters.Store) bool {
 			return false
 		}
 	}
-	return true
+	return len(w.declared.uses) == 0 || w.attempt.FirstAt != 0
 }

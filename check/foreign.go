@@ -63,8 +63,8 @@ func (f *ForeignDetails) addRuleResults(w *workspace) {
 		facts.ByKind[i] = withoutListings(&w.facts.ByKind[i])
 	}
 	f.addUnlisted(w, w.programs.program, &facts)
-	if w.programs.brakeFallback != nil { // older rules that run in place of reverted ones
-		f.addUnlisted(w, w.programs.brakeFallback, &facts)
+	for _, fallback := range w.programs.fallbacks {
+		f.addUnlisted(w, fallback, &facts)
 	}
 }
 

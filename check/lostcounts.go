@@ -58,7 +58,12 @@ func (w *workspace) decideOnUpperFacts(program *rules.Program) {
 	for _, upper := range w.upper {
 		w.mergeFacts(upper.subject, &upper.facts)
 	}
+	known := w.facts.Counters
+	if len(w.declared.upper) > 0 {
+		w.facts.Counters = w.declared.upper
+	}
 	program.Decide(&w.facts, &w.upperDecision)
+	w.facts.Counters = known
 	clear(w.upperDecision.Unknown) // release the strings of the caller's query
 	for _, upper := range w.upper {
 		s := upper.subject

@@ -45,12 +45,13 @@ func (w *workspace) setVelocity(q *Query) {
 		return
 	}
 	w.findCountedSubjects(q, wants)
-	if len(w.countedSubjects) == 0 {
+	w.useDeclared(q, wants)
+	if len(w.countedSubjects) == 0 && len(wants.Counters) == 0 {
 		w.noteUncountedPre(q, wants)
 		return
 	}
 	if q.Foreign != nil {
-		if w.readsCounters(w.programs.program) || w.readsCounters(w.programs.brakeFallback) {
+		if w.readsCounters(w.programs.program) || slices.ContainsFunc(w.programs.fallbacks, w.readsCounters) {
 			w.addNote(foreignCountsNote())
 		}
 		w.countedSubjects = w.countedSubjects[:0]
@@ -60,9 +61,10 @@ func (w *workspace) setVelocity(q *Query) {
 	if w.store = d.store; q.isRowWithoutID() {
 		w.store = q.File.counters()
 	}
+	w.payment.IsOnlyRead = w.isLookUp || q.isRowWithoutID()
 	w.addCounterNotes(d)
 	if changes := d.keyChanges.Load(); changes != nil {
-		w.addKeyChangeNote(changes, wants)
+		w.addKeyChangeNote(q, changes, wants)
 	}
 	w.warmCounters(d.store)
 	w.takeTurn(q, wants)
@@ -71,6 +73,9 @@ func (w *workspace) setVelocity(q *Query) {
 		w.markEarlierSubjects(q, d.store)
 	}
 	var m rules.Velocity
+	if len(wants.Counters) > 0 {
+		w.prepareDeclared(q)
+	}
 	mayLackPayments := false
 	for i := range w.countedSubjects {
 		s := &w.countedSubjects[i]
@@ -84,7 +89,10 @@ func (w *workspace) setVelocity(q *Query) {
 		}
 		w.mergeFacts(s, &m)
 	}
-	if mayLackPayments {
+	if len(wants.Counters) > 0 {
+		w.readDeclared()
+	}
+	if mayLackPayments || len(w.declared.upper) > 0 || q.isRowWithoutID() && q.File.isFull() {
 		w.addNote(fullMemoryNote())
 	}
 }
@@ -108,7 +116,8 @@ func (w *workspace) resetVelocity() {
 		w.facts.ByKind[bits.TrailingZeros32(kinds)].Moves = rules.Velocity{}
 	}
 	w.countedFacts, w.countedSubjects = rules.FilledSubjects{}, w.countedSubjects[:0]
-	w.upper = w.upper[:0]
+	w.upper, w.facts.Counters = w.upper[:0], w.facts.Counters[:0]
+	w.declared.counters, w.declared.uses, w.declared.upper = w.declared.counters[:0], w.declared.uses[:0], w.declared.upper[:0]
 }
 
 func (w *workspace) warmCounters(store *counters.Store) {
@@ -131,15 +140,21 @@ func (w *workspace) readsCounters(program *rules.Program) bool {
 		return false
 	}
 	wants := program.NeededFacts()
-	return slices.ContainsFunc(w.countedSubjects, func(s countedSubject) bool { return s.share != 0 && wants.Roles[s.role] || wants.Kinds[s.kind] })
+	return w.readsDeclared(program, false) || slices.ContainsFunc(w.countedSubjects, func(s countedSubject) bool { return s.share != 0 && wants.Roles[s.role] || wants.Kinds[s.kind] })
 }
 
 // addCounterNotes adds the reasons why the counts may be too low.
 func (w *workspace) addCounterNotes(d *VelocityCounters) {
-	if d.isRestoring.Load() {
+	switch {
+	case len(w.countedSubjects)+len(w.declared.uses) == 0:
+	case d.isRestoring.Load():
 		w.addLoadingReason(restoringNote())
-	} else if d.isIncomplete.Load() {
+	case d.isIncomplete.Load():
 		w.addLoadingReason(incompleteNote())
+	case w.declared.isBehind:
+		w.addLoadingReason(restoringNote())
+	case w.declared.lacksNode:
+		w.addNote(lacksNodeNote())
 	}
 }
 
@@ -150,6 +165,11 @@ func newCounterNote(english, chinese string) *Note {
 // restoringNote is added to answers while the saved counters are being loaded at startup.
 var restoringNote = sync.OnceValue(func() *Note {
 	return newCounterNote(i18n.Both("this node has just started and is still loading its velocity counters, so rules may count too few payments"))
+})
+
+// lacksNodeNote is added to answers until a declared counter has the stored decisions of all siblings.
+var lacksNodeNote = sync.OnceValue(func() *Note {
+	return newCounterNote(i18n.Both("another of your nodes is down, and a declared counter lacks its stored decisions, so rules may count too few payments"))
 })
 
 // incompleteNote is added to answers until the node has a copy of its siblings' counters.
@@ -255,6 +275,9 @@ func (w *workspace) countPayment(q *Query) {
 	w.payment.IsDenied = w.payment.IsDenied || w.isAboveLimit(q.Payment.Amount)
 	if w.attempt.Order != 0 {
 		w.payment.Amounts = w.store.AddCheck(&w.attempt, w.payment.IsDenied)
+	}
+	if len(w.declared.counters) > 0 {
+		w.countDeclared(q, w.verdict.Advice)
 	}
 	hasUnusualAmount := w.hasUnusualAmount()
 	for i := range w.countedSubjects {
@@ -367,11 +390,17 @@ func subjectHash(s *Subject) uint64 {
 // formerHash returns the hash that a subject had in the previous epoch, that is, before the network
 // rotated the key with which identifiers are hashed. It returns 0 if the subject has tokens for
 // only one epoch. The subject must have a countedToken.
-func formerHash(s *Subject) uint64 {
-	newest := countedToken(s)
-	for i := range s.Asked {
-		if lookup := &s.Asked[i]; lookup.Epoch != newest.Epoch && lookup.Kind == newest.Kind && lookup.Scope == newest.Scope {
-			return hashToken(lookup.Kind, &lookup.Token)
+func formerHash(q *Query, subject int) uint64 { return olderHash(q, subject, 0) }
+
+// olderHash is like formerHash for one epoch. Zero means the newest of the older ones.
+func olderHash(q *Query, subject int, epoch risk.Epoch) uint64 {
+	newest := countedToken(&q.Subjects[subject])
+	for _, lookups := range q.tokensOf(subject) {
+		for i := range lookups {
+			lookup := &lookups[i]
+			if lookup.Epoch != newest.Epoch && (epoch == 0 || lookup.Epoch == epoch) && lookup.Kind == newest.Kind && lookup.Scope == newest.Scope {
+				return hashToken(lookup.Kind, &lookup.Token)
+			}
 		}
 	}
 	return 0

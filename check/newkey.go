@@ -1,6 +1,7 @@
 package check
 
 import (
+	"slices"
 	"time"
 
 	"github.com/risknet/risknet/check/internal/counters"
@@ -9,7 +10,7 @@ import (
 )
 
 // keyChanges says from when the counters are complete. While two token keys are in use, a subject takes its counts
-// over from the older one, without its counterparties. A subject that is not checked in that time loses them.
+// over from the older one, without its counterparties. After that, only a raw identifier can; see [Query.Closed].
 type keyChanges struct{ counts, parties keyChange }
 
 type keyChange struct {
@@ -33,16 +34,40 @@ func (d *VelocityCounters) SetKeyChanges(oldestSince, newestSince int64) {
 	d.keyChanges.Store(&keyChanges{counts: newKeyChange(oldestSince), parties: newKeyChange(newestSince)})
 }
 
-func (w *workspace) addKeyChangeNote(changes *keyChanges, wants *rules.NeededFacts) {
+func (w *workspace) addKeyChangeNote(q *Query, changes *keyChanges, wants *rules.NeededFacts) {
+	lacksClosedKey := func(s countedSubject) bool { return len(q.tokensOf(s.subject)[1]) == 0 }
 	windowStart := w.now - counters.LongestWindow(wants.Windows).Milliseconds()
 	earliest := min(windowStart, w.now-neededHabitRetention(wants.Habits).Milliseconds())
 	if wants.Today {
 		earliest = min(earliest, w.payment.Midnight())
 	}
 	switch {
+	case len(w.countedSubjects) == 0:
 	case wants.Parties && windowStart < changes.parties.at:
 		w.addNote(changes.parties.note)
-	case earliest < changes.counts.at:
+	case earliest < changes.counts.at && slices.ContainsFunc(w.countedSubjects, lacksClosedKey):
 		w.addNote(changes.counts.note)
 	}
 }
+
+// ReadsBeforeKeyChange reports whether a rule looks back to a token key that is closed, so that subjects need
+// [Query.Closed].
+func (c *Checker) ReadsBeforeKeyChange(now int64) bool {
+	d := c.config.Dynamics
+	if d == nil {
+		return false
+	}
+	changes := d.keyChanges.Load()
+	if changes == nil || changes.counts.at == 0 {
+		return false
+	}
+	window, readsHabits := c.neededHistory(now)
+	reach := max(window, neededHabitRetention(readsHabits)).Milliseconds()
+	for _, counter := range c.Load().ownPeriodAt(now).neededFacts.Counters {
+		reach = max(reach, counter.Window.Millis)
+	}
+	return now-reach < changes.counts.at+maxKeyOverlap.Milliseconds()
+}
+
+// maxKeyOverlap allows for the siblings that have learned of a new token key later.
+const maxKeyOverlap = time.Hour

@@ -16,6 +16,8 @@ type OwnRules struct {
 
 	Former *rules.Program // the set with which the brake compares; nil for none
 	Braked []string       // ids of the rules that run as in Former
+	// Earlier returns the sets before this one, newest first, for the rules that wait for their counters. It may be nil.
+	Earlier func() []EarlierSet
 	// OnFirstDayPayment is like the field of [Config], but gets only Query, Payer, Payee and Stops. It
 	// may be nil.
 	OnFirstDayPayment func(*FirstDayPayment)
@@ -27,6 +29,8 @@ type ownRules struct {
 	id            string
 	running       *rules.Program // Program without the braked rules
 	brakeFallback *rules.Program // may be nil
+	waiting       waitingRules
+	fallbacks     []*rules.Program // brakeFallback and waiting.standIns
 	lastExtended  atomic.Pointer[extendedPeriod]
 }
 
@@ -38,17 +42,28 @@ type extendedPeriod struct {
 
 // SetOwnRules replaces the institution's own rule set, starting with the next check.
 func (c *Checker) SetOwnRules(set OwnRules) {
-	var own *ownRules
-	if set.Program != nil {
-		own = &ownRules{OwnRules: set, id: rules.OwnSetID(set.Program.Hash()), running: removeRules(set.Program, set.Braked)}
-		if set.Former != nil && len(set.Braked) > 0 {
-			own.brakeFallback = set.Former.WithOnly(replacementIDs(set.Program, set.Former, set.Braked)...)
-		}
-	}
 	c.updateView(func(v *View) bool {
-		v.own, v.ownSince = own, set.Since
+		v.own, v.ownSince = c.prepareOwnRules(set), set.Since
 		return true
 	})
+}
+
+// prepareOwnRules returns nil if there is no set.
+func (c *Checker) prepareOwnRules(set OwnRules) *ownRules {
+	if set.Program == nil {
+		return nil
+	}
+	if set.Earlier == nil {
+		set.Earlier = func() []EarlierSet { return nil }
+	}
+	own := &ownRules{OwnRules: set, id: rules.OwnSetID(set.Program.Hash())}
+	own.waiting = c.config.Dynamics.findWaiting(set.Program, set.Braked, set.Earlier, c.config.Now().UnixMilli())
+	own.running = own.waiting.running(set.Program, set.Braked)
+	if set.Former != nil && len(set.Braked) > 0 {
+		own.brakeFallback = set.Former.WithOnly(replacementIDs(set.Program, set.Former, set.Braked)...)
+	}
+	own.fallbacks = own.waiting.fallbacks(own.brakeFallback)
+	return own
 }
 
 // OwnRules returns the institution's own rule set. The caller must not change its list.
@@ -90,7 +105,7 @@ func (o *ownRules) extend(p *period) *period {
 		return &last.period
 	}
 	extended := &extendedPeriod{period: *p, original: p}
-	for _, program := range [...]*rules.Program{o.Program, o.Former} {
+	for _, program := range append([]*rules.Program{o.Program, o.Former}, o.waiting.standIns...) {
 		if program == nil {
 			continue
 		}
@@ -103,21 +118,16 @@ func (o *ownRules) extend(p *period) *period {
 	return &extended.period
 }
 
-// OwnPrograms is like [Query.Programs], for the institution's own set.
-func (q *Query) OwnPrograms() [2]*rules.Program {
-	if own := q.work.own; own != nil {
-		return [2]*rules.Program{own.running, own.brakeFallback}
-	}
-	return [2]*rules.Program{}
-}
-
 // FactsFor is like [Query.Facts], with the own facts as program declares them. The result is valid
 // until the next call.
 func (q *Query) FactsFor(program *rules.Program) *rules.Facts {
-	w := q.work
+	q.work.readFactsFor(q, program)
+	return &q.work.facts
+}
+
+func (w *workspace) readFactsFor(q *Query, program *rules.Program) {
 	w.facts.Own = &w.ownWork.otherFacts
 	program.ReadFacts(q.OwnFacts, w.facts.Own)
-	return &w.facts
 }
 
 // ReadOwnFacts returns the facts that the own set has read in the last check of q, or nil if none has run.

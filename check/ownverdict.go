@@ -62,7 +62,7 @@ func (w *workspace) runOwnPrograms(q *Query) {
 	w.findNamedLists()
 	w.runProgram(running, decision)
 	w.ownWork.unknownWord = w.addOwnUnknownWords(running, decision)
-	if fallback := w.own.brakeFallback; fallback != nil {
+	for _, fallback := range w.own.fallbacks {
 		q.FactsFor(fallback)
 		w.runProgram(fallback, &w.otherDecision)
 		w.addOwnUnknownWords(fallback, &w.otherDecision)

@@ -32,6 +32,7 @@ func (c *Checker) CheckAgain(q *Query, original *rules.Facts, v *risk.Verdict) e
 // check.
 func (w *workspace) copyVelocity(original *rules.Facts) {
 	w.filledFacts.Moves = true
+	w.facts.Counters = append(w.facts.Counters, original.Counters...)
 	for i := range w.facts.ByRole {
 		if facts := &w.facts.ByRole[i]; facts.Present {
 			facts.Moves = original.ByRole[i].Moves
@@ -44,10 +45,14 @@ func (w *workspace) copyVelocity(original *rules.Facts) {
 	}
 }
 
-// Programs returns the two programs that the last check of q used. The first is the active rule
-// set, minus the rules reverted by [Checker.Brake]. The second holds the previous versions of the
-// reverted rules. Either may be nil.
-func (q *Query) Programs() [2]*rules.Program {
-	p := q.work.programs
-	return [2]*rules.Program{p.program, p.brakeFallback}
+// Programs returns the programs that the last check of q used: the hub's set, the former versions of its braked and
+// waiting rules, and then the same of the own set.
+func (q *Query) Programs() (programs []*rules.Program) {
+	if p := q.work.programs; p.program != nil {
+		programs = append(append(programs, p.program), p.fallbacks...)
+	}
+	if own := q.work.own; own != nil {
+		programs = append(append(programs, own.running), own.fallbacks...)
+	}
+	return programs
 }

@@ -1,8 +1,10 @@
 package check
 
 import (
+	"cmp"
 	"math"
 	"math/bits"
+	"slices"
 	"time"
 
 	"github.com/risknet/risknet/risk"
@@ -24,24 +26,34 @@ const (
 //
 // The result is nil if c keeps no counters.
 func (c *Checker) NewRecounter(checks int, now func() time.Time, own ...*rules.Program) *Checker {
-	live := c.config.Dynamics
-	if live == nil {
+	if c.config.Dynamics == nil {
 		return nil
 	}
-	view := c.Load()
-	network := view.rules.periodAt(c.config.Now().UnixMilli())
-	p := period{end: math.MaxInt64, utcOffsetMinutes: network.utcOffsetMinutes}
+	network := c.Load().rules.periodAt(c.config.Now().UnixMilli())
+	needed, utcOffsetMinutes := rules.NeededFacts{}, network.utcOffsetMinutes
 	for _, program := range own {
-		if !network.neededFacts.Today && !p.neededFacts.Today { // see ownRules.extend
-			p.utcOffsetMinutes = int16(program.UTCOffset() / time.Minute)
+		if !network.neededFacts.Today && !needed.Today { // see ownRules.extend
+			utcOffsetMinutes = int16(program.UTCOffset() / time.Minute)
 		}
-		p.neededFacts.Merge(program.NeededFacts())
+		needed.Merge(program.NeededFacts())
 	}
+	empty := c.recountCounters(checks)
+	if needed.Habits || needed.StolenCardSigns {
+		empty.SetMaxHabits(int(empty.bytes / 2 / BytesPerHabit))
+	}
+	return c.newRecounter(empty, now, &needed, utcOffsetMinutes)
+}
+
+// recountCounters returns empty counters for this many checks.
+func (c *Checker) recountCounters(checks int) *VelocityCounters {
+	live := c.config.Dynamics
 	bytes := min(live.bytes, maxRecountBytes, minRecountBytes+int64(checks)*recountedSubjects*bytesPerCount)
-	empty := NewVelocityCounters(min(live.subjects, firstRecountSubjects), 0, bytes)
-	if p.neededFacts.Habits || p.neededFacts.StolenCardSigns {
-		empty.SetMaxHabits(int(bytes / 2 / BytesPerHabit))
-	}
+	return NewVelocityCounters(min(live.subjects, firstRecountSubjects), 0, bytes)
+}
+
+func (c *Checker) newRecounter(empty *VelocityCounters, now func() time.Time, needed *rules.NeededFacts, utcOffsetMinutes int16) *Checker {
+	view, p := c.Load(), period{end: math.MaxInt64, utcOffsetMinutes: utcOffsetMinutes}
+	p.neededFacts.Merge(needed)
 	recounter := &Checker{config: Config{
 		Dynamics: empty, Now: now, Institution: c.config.Institution, IsPlaceholder: c.config.IsPlaceholder,
 	}}
@@ -64,6 +76,7 @@ func (c *Checker) Recount(q *Query, given *risk.Verdict, facts *rules.Facts) (is
 	w := q.work
 	w.checker, w.view, w.verdict = c, c.Load(), given
 	w.now, w.isLookUp = q.Now.UnixMilli(), q.IsLookUp
+	w.facts.Payment, w.isReplay = q.Payment, true
 	if w.phase = q.Payment.Phase; !w.phase.Valid() {
 		w.phase = risk.PhaseIn
 	}
@@ -82,6 +95,14 @@ func (c *Checker) Recount(q *Query, given *risk.Verdict, facts *rules.Facts) (is
 }
 
 func (w *workspace) raiseStoredCounters(stored *rules.Facts) {
+	for _, rebuilt := range w.facts.Counters {
+		i, isStored := slices.BinarySearchFunc(stored.Counters, rebuilt.ID, func(r rules.Reading, id uint64) int { return cmp.Compare(r.ID, id) })
+		if isStored {
+			mergeReading(&stored.Counters[i], &rebuilt)
+		} else {
+			stored.Counters = slices.Insert(stored.Counters, i, rebuilt)
+		}
+	}
 	for roles := w.countedFacts.Roles; roles != 0; roles &= roles - 1 {
 		role := bits.TrailingZeros32(roles)
 		raiseCounters(&stored.ByRole[role].Moves, &w.facts.ByRole[role].Moves)

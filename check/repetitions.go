@@ -92,6 +92,7 @@ func (w *workspace) identifyPayment() {
 	}
 	assumed := w.attempt.Hash
 	w.payment.Amounts = w.checker.config.Dynamics.store.Identify(&w.attempt)
+	w.identifyInLive(assumed)
 	if w.attempt.Hash != assumed {
 		w.setKeys()
 	}
@@ -134,6 +135,9 @@ func (w *workspace) takeTurn(q *Query, wants *rules.NeededFacts) {
 		if readsCounts && s.role != risk.RolePayee && s.kind != risk.KindIP || wants.ReadsToday(s.role, s.kind) {
 			w.turn.Add(s.hash)
 		}
+	}
+	for i := range w.declared.uses {
+		w.turn.Add(w.declared.uses[i].turn)
 	}
 	w.checker.config.Dynamics.store.Take(&w.turn)
 }

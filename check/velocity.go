@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/check/internal/counters"
+	"github.com/risknet/risknet/check/internal/declared"
 	"github.com/risknet/risknet/risk/payment"
 )
 
@@ -16,6 +17,9 @@ import (
 // The same checks in the same order produce the same result on every machine, so replays are reliable.
 type VelocityCounters struct {
 	store     *counters.Store
+	declared  *declared.Registry
+	payments  int   // as passed to NewVelocityCounters
+	habits    int   // as passed to SetMaxHabits
 	bytes     int64 // the memory for counts
 	subjects  int   // habits that are kept in addition to those of SetMaxHabits
 	usedBytes int64 // the most that the store takes without the habits of SetMaxHabits
@@ -54,13 +58,15 @@ const (
 // per counted subject. Zero means 32 entries per subject, or as many as the memory holds if that is more.
 //
 // bytes is the memory for counts, which is taken as payments arrive. Zero means [BytesPerSubject]
-// for each subject.
+// for each subject. Declared counters can take as much again.
 func NewVelocityCounters(subjects, payments int, bytes int64) *VelocityCounters {
 	subjects = max(1, (subjects+subjectsStep-1)/subjectsStep) * subjectsStep
 	bytes = cmp.Or(bytes, int64(subjects)*BytesPerSubject)
 	store := counters.New(bytes, cmp.Or(payments, subjects*paymentsPerSubject), cmp.Or(payments, int(bytes/bytesPerTableEntry)), subjects)
 	return &VelocityCounters{
 		store:     store,
+		declared:  declared.NewRegistry(bytes / recentDivisor),
+		payments:  payments,
 		bytes:     bytes,
 		subjects:  subjects,
 		usedBytes: bytes + counters.BytesPerPayment*int64(store.MaxPayments()) + int64(subjects)*BytesPerHabit,
@@ -75,7 +81,10 @@ func (d *VelocityCounters) Subjects() int { return d.store.Subjects() }
 
 // SetMaxHabits makes room for the usual amounts of further subjects. Call it before TrackChanges and
 // before the first check.
-func (d *VelocityCounters) SetMaxHabits(subjects int) { d.store.SetMaxHabits(d.subjects + subjects) }
+func (d *VelocityCounters) SetMaxHabits(subjects int) {
+	d.habits = subjects
+	d.store.SetMaxHabits(d.subjects + subjects)
+}
 
 // HabitCapacity returns the largest argument for SetMaxHabits that keeps the memory used by d
 // within the given number of bytes. The result is at least the number of subjects.

@@ -36,7 +36,7 @@ func (d *VelocityCounters) ApplyFeed(payments []byte, now int64, onAllowed func(
 			payer[0].Asked[0] = risk.TokenLookup{Kind: kind, Token: token}
 			onAllowed(q)
 		}
-	})
+	}, d.declared.ApplyEvent)
 }
 
 // sharePayer puts the payer of an allowed payment into the feed, even if no rule reads counters.

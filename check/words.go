@@ -26,7 +26,7 @@ func (w *workspace) addUnknownWords(program *rules.Program) {
 	w.unknownWord = affected
 	// If a rule stops too many payments, the brake replaces it with its previous version. Test
 	// those previous versions too.
-	if replacements := w.programs.brakeFallback; replacements != nil {
+	for _, replacements := range w.programs.fallbacks {
 		w.brakedDecision.Unknown = append(w.brakedDecision.Unknown[:0], decision.Unknown...)
 		if other := replacements.UnknownWordsEffect(&w.facts, &w.brakedDecision); other.Advice > affected.Advice {
 			affected = other
@@ -54,7 +54,9 @@ func (w *workspace) addUnknownWords(program *rules.Program) {
 func (w *workspace) dropAcceptedFieldValues(decision *rules.Decision) {
 	isDeclared, former := w.checker.config.Known, w.view.rules.formerProgram
 	decision.Unknown = slices.DeleteFunc(decision.Unknown, func(unknown rules.UnknownWord) bool {
-		return isDeclared != nil && isDeclared(unknown.Field, unknown.Word) || w.programs.brakeFallback != nil && former.MentionsWord(unknown)
+		mentionsIt := func(p *rules.Program) bool { return p.MentionsWord(unknown) }
+		return isDeclared != nil && isDeclared(unknown.Field, unknown.Word) || w.programs.brakeFallback != nil && mentionsIt(former) ||
+			slices.ContainsFunc(w.programs.fallbacks, mentionsIt)
 	})
 }
 

@@ -588,7 +588,7 @@ func countsAsPayment(request *apiv1.CheckRequest) bool {
 
 func (run *checkRun) warnAboutTooOldRows() {
 	if run.tooOldRows > 0 {
-		run.warn(i18n.Textf("%s older than %d days, too old for the velocity counters that rules read; only habits (usual amounts) can change",
+		run.warn(i18n.Textf("%s older than %d days, too old for the built-in counters; only habits (usual amounts) and declared counters with a longer window can change",
 			i18n.Count(run.tooOldRows, "row"), countedDays))
 	}
 }

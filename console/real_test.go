@@ -78,7 +78,7 @@ func TestRefundIsShownAsARefundAndTakesNoOutcome(t *testing.T) {
 	if page := web.get(200, refund); !strings.Contains(page, "This is a refund") || strings.Contains(page, "Payment outcome") {
 		t.Errorf("want the record of a refund without outcomes, got: %s", page)
 	}
-	wantTexts(t, web.post(400, refund, "result", "confirmed_fraud"), "cannot have an outcome")
+	wantTexts(t, web.post(400, refund, "result", "confirmed_fraud"), "can only be declined")
 }
 
 func TestDecisionExplainsWhyPaymentWasStopped(t *testing.T) {

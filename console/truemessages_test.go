@@ -10,14 +10,14 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-func TestTrialPageWarnsOfCountersThatStartFromZero(t *testing.T) {
+func TestTrialPageTriesARuleWithFilledCounters(t *testing.T) {
 	day := newWorkday(t)
 	day.pay(t, "0102/A", "T-1", "9")
 	day.pay(t, "0102/A", "T-2", "9")
 	form := []string{"fact1", "payee.count_7d", "is1", "<", "value1", "1", "id", "new-shop", "advice", "deny", "reason_en", "New.", "do", "try"}
 	for brake, want := range map[string]bool{"": false, "yes": true} {
 		page := html.UnescapeString(day.member.finished(day.member.post(200, "rules/new", slices.Concat(form, []string{"no_brake", brake})...)))
-		wantTexts(t, page, "own/new-shop would stop up to 2 of these payments (with full counters: 1)", "counted payee.count_7d")
+		wantTexts(t, page, "would stop 1 more")
 		program, err := rules.CompileOwn([]byte(textBetween(t, page, "hidden>\n", "</textarea>")))
 		if err != nil || program.Rules()[0].IsBrakeOff != want {
 			t.Errorf("no_brake=%q: %v, %s", brake, err, page)

@@ -317,6 +317,22 @@ groups:
           summary: "{{ $labels.instance }} will run out of memory for velocity counters."
           log: "the memory for payments will run out"
           runbook: docs/reference/alarms.md
+      - alert: RisknetCountersMissing
+        expr: risknet_alarm{alarm="counters_missing"} == 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot copy its velocity counters, so checks that read a limit are stale."
+          log: "started without velocity counters"
+          runbook: docs/reference/alarms.md
+      - alert: RisknetCounterTooLarge
+        expr: risknet_alarm{alarm="counter_too_large"} == 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} lacks the memory for a declared counter, so its rules are not in force."
+          log: "a declared counter does not fit"
+          runbook: docs/reference/alarms.md
       - alert: RisknetPaymentsForgotten
         expr: risknet_alarm{alarm="payments_forgotten"} == 1
         for: 10m

@@ -217,6 +217,8 @@ tests:
       - {series: 'risknet_alarm{instance="n1", alarm="exceptions_ended"}', values: 0x9 1x90}
       - {series: 'risknet_alarm{instance="n1", alarm="identity_checks_full"}', values: 0x9 1x90}
       - {series: 'risknet_alarm{instance="n1", alarm="counters_filling"}', values: 0x9 1x90}
+      - {series: 'risknet_alarm{instance="n1", alarm="counters_missing"}', values: 0x9 1x90}
+      - {series: 'risknet_alarm{instance="n1", alarm="counter_too_large"}', values: 0x9 1x90}
       - {series: 'risknet_alarm{instance="n1", alarm="payments_forgotten"}', values: 0x9 1x90}
       - {series: 'risknet_alarm{instance="n1", alarm="journal_lost"}', values: 0x9 1x90}
       - {series: 'risknet_alarm{instance="n1", alarm="messages_damaged"}', values: 0x9 1x90}
@@ -265,6 +267,8 @@ tests:
           - {labels: '{alertname="RisknetExceptionsEnded", alarm="exceptions_ended"}', value: 1}
           - {labels: '{alertname="RisknetIdentityChecksFull", alarm="identity_checks_full"}', value: 1}
           - {labels: '{alertname="RisknetCountersFilling", alarm="counters_filling"}', value: 1}
+          - {labels: '{alertname="RisknetCountersMissing", alarm="counters_missing"}', value: 1}
+          - {labels: '{alertname="RisknetCounterTooLarge", alarm="counter_too_large"}', value: 1}
           - {labels: '{alertname="RisknetPaymentsForgotten", alarm="payments_forgotten"}', value: 1}
           - {labels: '{alertname="RisknetJournalLost", alarm="journal_lost"}', value: 1}
           - {labels: '{alertname="RisknetMessagesDamaged", alarm="messages_damaged"}', value: 1}

@@ -122,16 +122,17 @@ func belongsToHabit(last *apiv1.Decision, finding string) bool {
 
 // newAuthorizationRecorder returns a callback that takes a declined payment out of paid_count_today and
 // paid_amount_today, and puts it back if it is approved after all. An approval is final.
-func newAuthorizationRecorder(checker *check.Checker) func(d *apiv1.Decision, result string) {
+func newAuthorizationRecorder(checker *check.Checker) func(*apiv1.Decision, string, payment.Counted) {
 	isApproval := func(o *apiv1.PaymentOutcome) bool { return outcome.Parse(o.Result) == outcome.Approved }
-	return func(d *apiv1.Decision, result string) {
-		switch {
+	return func(d *apiv1.Decision, result string, before payment.Counted) {
+		q, advice := queryOfAnswer(d)
+		switch q.Before = before; {
 		case result == "declined":
-			correctCounters(checker, d, check.Declined)
+			checker.Correct(q, advice, check.Declined)
 		case d.Authorization().GetResult() == "declined" && !slices.ContainsFunc(d.Outcomes, isApproval):
-			correctCounters(checker, d, check.NotDeclined)
+			checker.Correct(q, advice, check.NotDeclined)
 		default:
-			correctCounters(checker, d, check.Approved)
+			checker.Correct(q, advice, check.Approved)
 		}
 	}
 }
@@ -158,9 +159,8 @@ func queryOfAnswer(d *apiv1.Decision) (*check.Query, risk.Advice) {
 	c := stored.CheckOf(d, d)
 	q := &check.Query{Institution: d.Institution, Now: time.UnixMilli(d.AtMs), DecisionID: d.Id}
 	q.IsPast = c.IsPast && c.TransactionID == "" // such a row is in no counter
-	q.Payment = risk.Payment{
-		TransactionID: d.Payment.GetTransactionId(), Time: c.TimeMs, Amount: c.Amount, Currency: c.Currency, Phase: c.Phase, Purpose: c.Purpose,
-	}
+	q.Payment, q.OwnFacts = trials.ReadPayment(d.Payment), trials.AppendOwnFacts(nil, d)
+	q.Payment.Currency, q.Payment.Phase = c.Currency, c.Phase
 	advice := c.Advice
 	if c.IsRefused() {
 		advice = risk.Deny // it was counted as not paid

@@ -16,7 +16,7 @@ var nodeFiles = []string{
 	// The network restores these.
 	"state", "raft", "cosigned", peersFile, reporterFile,
 	// These describe this directory or this process, and would be wrong in another.
-	"lock", incarnationFile, "doubt", "ahead", rejoinFile, "clock.json", "backup.json",
+	"lock", incarnationFile, "doubt", "ahead", rejoinFile, "clock.json", "backup.json", "awaiting-counters",
 	// Commands that wait for a leader. They expire long before a restore.
 	"owed",
 	// Temporary files, and old data that is kept for inspection.

@@ -22,6 +22,7 @@ import (
 	"github.com/risknet/risknet/node/controls/ownlists"
 	"github.com/risknet/risknet/node/history/answers"
 	"github.com/risknet/risknet/node/history/closeddays"
+	"github.com/risknet/risknet/node/history/fills"
 	"github.com/risknet/risknet/node/history/imports"
 	"github.com/risknet/risknet/node/history/lookback"
 	"github.com/risknet/risknet/node/history/trials"
@@ -74,6 +75,7 @@ type features struct {
 	escrows         *escrows.Service
 	paymentCounts   *usual.Keeper // hourly payment counts; the Counts API
 	counterSync     *countersync.Keeper
+	fills           *fills.Keeper
 	losses          *losses.Keeper
 	ownControls     *owncontrols.Guard
 	backups         *backups.Service
@@ -106,7 +108,7 @@ func (n *Node) openFeatures() (err error) {
 		resp.Recording = n.features.recordingFor(ctx, n.disk)
 		if callerOf(ctx).Institution == f.env.Institution() {
 			resp.OwnControls = f.ownControls.Status()
-			resp.Counters = n.rules.memory.status()
+			resp.Counters = n.rules.memory.status(f.fills.Status())
 		}
 		if req.Process != "" {
 			n.replication.answerCloneQuery(ctx, req, resp)
@@ -272,6 +274,7 @@ func (f *features) run(ctx context.Context, group *errgroup.Group) {
 	group.Go(func() error { return f.escrows.Run(ctx) })
 	group.Go(func() error { return f.paymentCounts.Run(ctx) })
 	group.Go(func() error { return f.counterSync.Run(ctx) })
+	group.Go(func() error { return f.fills.Run(ctx) })
 }
 
 // flush writes the features' buffered data to disk. It does nothing if abandoned is true, which
@@ -280,6 +283,7 @@ func (f *features) flush(abandoned bool) error {
 	if abandoned {
 		return nil
 	}
+	f.fills.Flush()
 	err := f.lookback.Flush()
 	if f.paymentCounts != nil { // nil if the state was never opened
 		err = errors.Join(err, f.paymentCounts.Flush())

@@ -74,7 +74,7 @@ func (m *paymentMemory) alarmIfTooSmall() {
 }
 
 // status returns nil if the node counts nothing.
-func (m *paymentMemory) status() *apiv1.CounterMemory {
+func (m *paymentMemory) status(fills *apiv1.CounterFills) *apiv1.CounterMemory {
 	f := m.checker.ForecastMemory()
 	if f == nil {
 		return nil
@@ -82,7 +82,7 @@ func (m *paymentMemory) status() *apiv1.CounterMemory {
 	shortage := m.checker.FindMemoryShortage()
 	status := &apiv1.CounterMemory{
 		Bytes: f.Bytes, WindowMs: f.Window.Milliseconds(), NeededBytes: f.NeededBytes, RepeatsMs: f.Repeats.Milliseconds(),
-		TooSmall: f.WillRunOut || losesCounts(shortage),
+		TooSmall: f.WillRunOut || losesCounts(shortage), Fills: fills,
 	}
 	if shortage != nil && shortage.ReadsHabits {
 		status.HabitsMs = max(1, shortage.Remembered.Milliseconds())

@@ -57,7 +57,7 @@ func TestFullCountersAreAnnouncedAndNoted(t *testing.T) {
 		m.alarmIfTooSmall()
 	}
 	const needed = 60 * 24 * 60
-	if status := m.status(); !status.TooSmall || status.NeededBytes != needed || !strings.Contains(log.String(), fmt.Sprint("dynamics.bytes: ", needed)) {
+	if status := m.status(nil); !status.TooSmall || status.NeededBytes != needed || !strings.Contains(log.String(), fmt.Sprint("dynamics.bytes: ", needed)) {
 		t.Errorf("before the memory is full: got %v and the log %s", status, log)
 	}
 	for range 200 {
@@ -80,7 +80,7 @@ func TestForgottenHabitsRaiseNoAlarm(t *testing.T) {
 		pay()
 		m.alarmIfTooSmall()
 	}
-	if v, status := pay(), m.status(); len(v.Reasons) > 0 || log.Len() > 0 || status.TooSmall || status.HabitsMs == 0 {
+	if v, status := pay(), m.status(nil); len(v.Reasons) > 0 || log.Len() > 0 || status.TooSmall || status.HabitsMs == 0 {
 		t.Errorf("got reasons %+v, status %v and the log %s", v.Reasons, status, log)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/node/base/config"
 	"github.com/risknet/risknet/node/controls/velocity"
+	"github.com/risknet/risknet/node/history/fills"
 )
 
 const (
@@ -82,4 +83,25 @@ func (n *Node) openVelocity() *check.VelocityCounters {
 		n.log.Error("alarm", "error", fmt.Errorf("failed to open the saved velocity counters; counting starts from zero, and the counts will be lost on restart: %w", err))
 	}
 	return counters
+}
+
+// declaredCountersDir returns "" if the counters are not saved.
+func (n *Node) declaredCountersDir() string {
+	if n.rules.velocity == nil {
+		return ""
+	}
+	return filepath.Join(n.cfg.Data, "velocity", "declared")
+}
+
+// connectFills must be called once the state is loaded.
+func (n *Node) connectFills() {
+	f, hadState := &n.features, n.Head().Size > 0
+	f.fills.Dependencies = fills.Dependencies{
+		Histories: f.trials, Sync: f.counterSync, WriteError: n.disk.readOnlyReason,
+		HasRules: func() bool { return (hadState || n.ready() == nil) && f.ownControls.Lack() == nil },
+		OnFilled: func() {
+			n.rules.brake.FollowFirstDay()
+			n.rules.own.FollowFirstDay()
+		},
+	}
 }

@@ -178,7 +178,7 @@ const (
 )
 
 // ProtocolVersion is the newest protocol version that this program supports. A released protocol never
-// changes, so a new command or record belongs to protocol 13. The versions add:
+// changes, so a new command or record belongs to protocol 13, which is not released yet. The versions add:
 //
 //	 1  institutions, keys, nodes, listings, rule sets and token keys
 //	 2  staged onboarding, suspended listings, revoked certificates, policies, lifetimes, feedback, protections
@@ -192,4 +192,5 @@ const (
 //	10  counters of declines, frauds and refunds in the hub's rules
 //	11  duties and caps, rulings that hold until there is new evidence, witnesses
 //	12  advice that the caller can act on, and listings for onboarding that do not fade
-const ProtocolVersion uint32 = 12
+//	13  declared counters in the hub's rules
+const ProtocolVersion uint32 = 13

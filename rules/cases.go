@@ -41,13 +41,14 @@ func (r Result) DiffText() i18n.Text { return r.diff }
 // "seen" sets the counters of their earlier payments, and "listed" describes their listings (entries
 // on risk lists). A listed subject is automatically present. Its listing is also merged into
 // [Facts.Any], the summary of all subjects. "facts" has the values of own facts, and want.limit an amount.
-// "lists" has the named lists that contain a subject, as in {payee: [vip]}.
+// "lists" has the named lists that contain a subject, as in {payee: [vip]}. "subjects", "earlier" and "history"
+// tell a [Story], from which count fills the counters.
 //
 // A test passes if the advice is as wanted, exactly the wanted rules and shadow rules fire, and only
 // the rules in want.failed fail at run time. A shadow rule is evaluated, but does not change the advice.
 //
 // If the file is invalid, the error is of type [Problems]. A failing test is not an error.
-func RunTests(p *Program, source []byte) ([]Result, error) {
+func RunTests(p *Program, source []byte, count StoryCounter) ([]Result, error) {
 	reader, root := newYAMLReader(source)
 	if root == nil {
 		return nil, reader.problems.asError()
@@ -61,6 +62,9 @@ func RunTests(p *Program, source []byte) ([]Result, error) {
 		t := reader.readTest(p, node)
 		r := Result{Name: t.name, Line: node.Line}
 		if len(reader.problems) == 0 {
+			if t.story != nil {
+				count(p, t.story, &t.facts)
+			}
 			p.Decide(&t.facts, &r.Got)
 			r.diff = t.diff(&r.Got)
 			r.Diff = r.diff.String()
@@ -77,6 +81,7 @@ func RunTests(p *Program, source []byte) ([]Result, error) {
 type test struct {
 	name   string
 	facts  Facts
+	story  *Story // nil if the test tells none
 	advice risk.Advice
 	rules  []string
 	shadow []string
@@ -88,7 +93,7 @@ func (reader *yamlReader) readTest(p *Program, node *yaml.Node) *test {
 	t := &test{}
 	defer func() { reader.testName = "" }()
 	reader.testName = valueOf(node, "name")
-	fields := reader.fields(node, i18n.Textf("{yaml}the test"), "name", "phase", "payment", "present", "listed", "seen", "lists", "facts", "want")
+	fields := reader.fields(node, i18n.Textf("{yaml}the test"), "name", "phase", "payment", "present", "listed", "seen", "lists", "facts", "subjects", "earlier", "history", "want")
 	t.name = reader.text(reader.requiredField(fields, node, "name", "describe what the test checks"), "name", risk.MaxTextBytes)
 	if value := fields["payment"]; value != nil {
 		reader.readPayment(value, &t.facts.Payment)
@@ -116,7 +121,11 @@ func (reader *yamlReader) readTest(p *Program, node *yaml.Node) *test {
 	if value := fields["lists"]; value != nil {
 		reader.readTestLists(p, value, &t.facts)
 	}
-	if value := fields["facts"]; value != nil {
+	if cmp.Or(fields["subjects"], fields["earlier"], fields["history"]) != nil {
+		reader.requiredField(fields, node, "subjects", "a story needs the payment's identifiers, such as {payer.account: anna}")
+		t.story, t.facts.Own = reader.readStory(p, fields, &t.facts), &OwnFacts{}
+		p.ReadFacts(t.story.Last.Facts, t.facts.Own)
+	} else if value := fields["facts"]; value != nil {
 		t.facts.Own = reader.readTestFacts(p, value)
 	}
 	if value := reader.requiredField(fields, node, "want", "specify the expected advice and the rules that should fire, such as {advice: deny, rules: [id]}"); value != nil {
@@ -125,12 +134,17 @@ func (reader *yamlReader) readTest(p *Program, node *yaml.Node) *test {
 	return t
 }
 
+// readPayment changes only the fields that node has.
 func (reader *yamlReader) readPayment(node *yaml.Node, p *risk.Payment) {
 	fields := reader.fields(node, "payment", "amount", "currency", "mcc", "channel", "scene", "country", "payer_country", "purpose", "time", "products", "products_in_use")
-	p.Amount = reader.number(fields["amount"], "payment.amount", 0, 1<<62)
+	if value := fields["amount"]; value != nil {
+		p.Amount = reader.number(value, "payment.amount", 0, 1<<62)
+	}
 	for name, field := range map[string]*string{"currency": &p.Currency, "mcc": &p.MCC, "channel": &p.Channel,
 		"scene": &p.Scene, "country": &p.Country, "payer_country": &p.PayerCountry, "products": &p.Products} {
-		*field = reader.text(fields[name], "payment."+name, risk.MaxNameBytes)
+		if value := fields[name]; value != nil {
+			*field = reader.text(value, "payment."+name, risk.MaxNameBytes)
+		}
 	}
 	p.ProductsInUse = reader.flag(fields["products_in_use"], "payment.products_in_use") || p.Products != ""
 	if value := fields["purpose"]; value != nil {

@@ -22,7 +22,7 @@ func TestRunTestsNamesTheDifferences(t *testing.T) {
 - name: a shadow rule that is not wanted
   phase: post
   want: {advice: allow}
-`))
+`), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -42,7 +42,7 @@ func TestAnyFactsCombineAllSubjects(t *testing.T) {
     payee: {level: 2, codes: [02, 46], reporters: 3, hint: true, advice: deny}
     ip: {level: 1, codes: [46], reporters: 1, black: true, advice: step_up}
   want: {advice: step_up, rules: [r0]}
-`))
+`), nil)
 	if err != nil || results[0].Diff != "" {
 		t.Errorf("%v %+v", err, results)
 	}
@@ -71,7 +71,7 @@ func TestRunTestsRejectsInvalidFiles(t *testing.T) {
 		head + "seen: {payer: {excess: 1, excess: 2}}\n  want: {advice: deny}":    `3:29: test "t": "excess" appears twice in seen.payer`,
 		head + "listed: {ip: {codes: [x]}}\n  want: {advice: deny, rules: [r0, ]": "not YAML",
 	} {
-		_, err := rules.RunTests(p, []byte(text))
+		_, err := rules.RunTests(p, []byte(text), nil)
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s\ngot  %v\nwant %s", text, err, want)
 		}

@@ -63,7 +63,8 @@ type compiledRule struct {
 	wordFieldsRead wordSet // the enumerated fields that the rule reads, such as the channel
 	words          [len(wordFields)]*fieldUsage
 	allGuards      []guard // all guards, including those that the index evaluates
-	counters       []*fact // the velocity facts that the rule reads
+	histories      []History
+	counters       []*Counter // the declared counters that the rule reads
 }
 
 // guard is an operand of the top-level && in a rule's condition. Evaluating a guard cannot fail.
@@ -80,12 +81,18 @@ func Compile(source []byte) (*Program, error) { return compileSet(parseForHub(so
 func compileSet(set *Set, source []byte) (*Program, error) {
 	p := &Program{set: set, hash: sha256.Sum256(source), table: newTable(set.UTCOffset)}
 	p.table.addDeclared(set.Facts)
+	p.table.addCounters(set.Counters)
 	p.table.isOwn = set.reader.isOwn
 	environment, err := newEnvironment(p.table)
 	if err != nil {
 		return nil, fmt.Errorf("declare the facts: %w", err)
 	}
 	c := &compiler{reader: set.reader, env: environment, table: p.table}
+	for _, counter := range set.Counters {
+		if counter.ID == 0 { // an addition shares the counters of its set
+			c.compileCounter(counter, set)
+		}
+	}
 	for _, r := range set.Rules {
 		if r.When == "" {
 			continue // already reported as a problem
@@ -97,13 +104,19 @@ func compileSet(set *Set, source []byte) (*Program, error) {
 	if err := set.reader.problems.asError(); err != nil {
 		return nil, err
 	}
-	set.reader, set.facts = nil, nil // the text is not needed any more
-	for _, r := range set.Rules {
+	set.reader, set.facts = nil, nil        // the text is not needed any more
+	p.neededFacts.addCounters(set.Counters) // one that no rule reads yet collects its history
+	p.finish(environment)
+	return p, nil
+}
+
+// finish prepares a program whose rules have all compiled.
+func (p *Program) finish(environment *cel.Env) {
+	for _, r := range p.set.Rules {
 		r.when, r.limit = nil, nil
 	}
 	p.buildIndexes()
 	p.celPrograms = sync.OnceValues(func() ([]cel.Program, error) { return buildCostLimitedPrograms(environment, p.rules) })
-	return p, nil
 }
 
 // buildIndexes builds the indexes and other data that depend on the rule set as a whole.
@@ -113,6 +126,7 @@ func (p *Program) buildIndexes() {
 	p.listNames = listNamesOf(p.rules)
 	for _, r := range p.rules {
 		p.neededFacts.add(r.velocity, r.windows)
+		p.neededFacts.addCounters(r.counters)
 		p.neededFacts.bySubject.merge(&r.bySubject)
 		p.neededFacts.Today = p.neededFacts.Today || r.today
 		p.neededFacts.Parties = p.neededFacts.Parties || r.parties
@@ -317,8 +331,11 @@ func (r *compiledRule) addNeededFacts(closures *closureCompiler) {
 	r.windows |= windows
 	closures.eachFact(r.bySubject.addFact)
 	closures.eachFact(func(f *fact) {
-		if f.isPaymentCounter {
-			r.counters = append(r.counters, f)
+		if f.isPaymentCounter || f.counter != nil {
+			r.histories = append(r.histories, f.history())
+		}
+		if f.counter != nil {
+			r.counters = unionOfCounters(r.counters, []*Counter{f.counter})
 		}
 	})
 	r.products = r.products || closures.readsFact(func(f *fact) bool { return f.isAboutProducts })

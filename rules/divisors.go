@@ -72,7 +72,9 @@ func (c *condition) canBeZero(divisor ast.Expr, goals []goal) bool {
 // isZeroWithoutPayments reports whether e reads only counters, and is zero if they all are.
 func (c *condition) isZeroWithoutPayments(e ast.Expr) bool {
 	names := c.factsIn(e)
-	isOtherFact := func(name string) bool { return !c.table.byName[name].isPaymentCounter }
+	isOtherFact := func(name string) bool {
+		return !c.table.byName[name].isPaymentCounter && c.table.byName[name].counter == nil
+	}
 	if len(names) == 0 || slices.ContainsFunc(names, isOtherFact) {
 		return false
 	}
@@ -85,6 +87,9 @@ func (c *condition) isZeroWithoutPayments(e ast.Expr) bool {
 // isZeroWith reports whether f is zero whenever counter is, because it counts the same events in a
 // window that is not longer.
 func isZeroWith(f, counter *fact) bool {
+	if f.counter != nil {
+		return f.counter == counter.counter && f.isAboutPayments() && counter.isAboutPayments()
+	}
 	return f.isPaymentCounter && countedEvents(f) == countedEvents(counter) && f.windows <= counter.windows
 }
 

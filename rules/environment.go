@@ -53,6 +53,9 @@ func newEnvironment(t *factCatalog) (*cel.Env, error) {
 	for a := risk.Allow; a.Valid(); a++ {
 		options = append(options, cel.Constant(constantName(a), cel.IntType, types.Int(a)))
 	}
+	for name, value := range t.constants {
+		options = append(options, cel.Constant(name, cel.IntType, types.Int(value)))
+	}
 	return cel.NewCustomEnv(options...)
 }
 

@@ -20,11 +20,12 @@ const MaxCodes = 64
 //     counters in Moves.
 //   - Any.Listed is true if any element of ByRole or ByKind is Listed.
 type Facts struct {
-	Payment risk.Payment
-	Any     SubjectFacts             // all subjects of the check combined
-	ByRole  [risk.Roles]SubjectFacts // the payer, the payee, others
-	ByKind  [risk.Kinds]SubjectFacts // the merchant, the address, …
-	Own     *OwnFacts                // from [Program.ReadFacts] of the deciding program; nil means the defaults
+	Payment  risk.Payment
+	Any      SubjectFacts             // all subjects of the check combined
+	ByRole   [risk.Roles]SubjectFacts // the payer, the payee, others
+	ByKind   [risk.Kinds]SubjectFacts // the merchant, the address, …
+	Own      *OwnFacts                // from [Program.ReadFacts] of the deciding program; nil means the defaults
+	Counters []Reading                // sorted by ID; a missing counter reads as absent
 	// Protocol is the network's protocol. It selects the duties that evidence adds to a rule's advice. Reset keeps it.
 	Protocol uint32
 
@@ -64,7 +65,7 @@ type SubjectFacts struct {
 // subjects that are neither Present nor Listed, because they are empty already. A typical check
 // uses about six of the more than twenty roles and kinds, and a SubjectFacts is large.
 func (f *Facts) Reset() {
-	f.Payment = risk.Payment{}
+	f.Payment, f.Counters = risk.Payment{}, f.Counters[:0]
 	f.resetEvidence()
 	f.Any.reset()
 	for i := range f.ByRole {
@@ -89,7 +90,7 @@ type FilledSubjects struct {
 // ResetOnly is a faster Reset that does not inspect every subject. The argument must include all
 // subjects that were filled in.
 func (f *Facts) ResetOnly(filled FilledSubjects) {
-	f.Payment = risk.Payment{}
+	f.Payment, f.Counters = risk.Payment{}, f.Counters[:0]
 	f.resetEvidence()
 	f.Any.resetOnly(filled.Moves)
 	for ; filled.Roles != 0; filled.Roles &= filled.Roles - 1 {

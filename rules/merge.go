@@ -19,11 +19,12 @@ type Merged struct {
 	Added    []string // ids of the rules that are new
 	Replaced []string // ids of the rules that replaced an existing rule
 	Same     []string // ids of the rules that the set already had in identical form
+	Counters []string // names of the counters that are new or changed
 }
 
 // Merge adds rules to a set, preserving the set's comments, order, name, utc_offset and on_error.
 // The addition is a rule set, a list of rules or a single rule. An added rule replaces the rule
-// with the same id, or else is appended. If the addition is invalid, the error is [Problems], with
+// with the same id, or else is appended, and likewise a counter. If the addition is invalid, the error is [Problems], with
 // line numbers in the addition.
 func Merge(set, addition []byte) (*Merged, error) { return merge(set, addition, false) }
 
@@ -36,7 +37,7 @@ func merge(set, addition []byte, isOwn bool) (*Merged, error) {
 	if err != nil {
 		return nil, problem.Errorf("the existing rule set does not compile: %v", err)
 	}
-	addedSet, nodes := readAddition(addition, target.set, isOwn)
+	addedSet, nodes, counters := readAddition(addition, target.set, isOwn)
 	if !isOwn {
 		addedSet.reader.refuseBrakeKeys()
 	}
@@ -44,6 +45,9 @@ func merge(set, addition []byte, isOwn bool) (*Merged, error) {
 		return nil, err
 	}
 	m := &Merged{Source: set}
+	if err := m.addCounters(target, addedSet, counters); err != nil {
+		return nil, err
+	}
 	mergedRules := slices.Clone(target.Rules())
 	newNodes := map[string]*yaml.Node{} // nodes of the rules to write, by id
 	for i, r := range addedSet.Rules {
@@ -59,7 +63,7 @@ func merge(set, addition []byte, isOwn bool) (*Merged, error) {
 		}
 		newNodes[r.ID] = nodes[i]
 	}
-	if len(newNodes) == 0 {
+	if len(newNodes) == 0 && len(m.Counters) == 0 {
 		return m, nil
 	}
 	// Prefer addByLines, which leaves the other lines untouched. If the layout does not allow that,
@@ -67,7 +71,7 @@ func merge(set, addition []byte, isOwn bool) (*Merged, error) {
 	// rules.
 	failure := "failed to produce valid YAML"
 	for _, write := range []func([]byte, []string, map[string]*yaml.Node) ([]byte, error){addByLines, addByNodes} {
-		source, err := write(set, slices.Concat(m.Replaced, m.Added), newNodes)
+		source, err := write(m.Source, slices.Concat(m.Replaced, m.Added), newNodes)
 		if err != nil {
 			continue
 		}
@@ -96,41 +100,48 @@ func (s *Set) hasSettingsAndRules(other *Set, rules []*Rule) bool {
 	return s.Name == other.Name && s.UTCOffset == other.UTCOffset && s.OnError == other.OnError && slices.EqualFunc(s.Rules, rules, (*Rule).isEqual)
 }
 
-// readAddition parses the rules to add to target, and returns them with their YAML nodes.
-func readAddition(source []byte, target *Set, isOwn bool) (*Set, []*yaml.Node) {
+// readAddition parses the rules to add to target, and returns them with their YAML nodes. counters is the
+// addition's mapping of counters, or nil.
+func readAddition(source []byte, target *Set, isOwn bool) (set *Set, nodes []*yaml.Node, counters *yaml.Node) {
 	reader, root := newYAMLReader(source)
 	reader.isNewSource, reader.knownRules = true, target.Rules // apply the stricter checks of CompileNew
 	reader.isOwn = isOwn
-	set := &Set{Name: target.Name, UTCOffset: target.UTCOffset, OnError: target.OnError, Facts: target.Facts, reader: reader}
+	set = &Set{Name: target.Name, UTCOffset: target.UTCOffset, OnError: target.OnError, Facts: target.Facts, Counters: target.Counters, reader: reader}
 	if root == nil {
-		return set, nil
+		return set, nil, nil
 	}
 	list := root
 	switch {
 	case root.Kind == yaml.MappingNode && valueOf(root, "id") != "":
 		list = &yaml.Node{Kind: yaml.SequenceNode, Line: root.Line, Column: root.Column, Content: []*yaml.Node{root}}
 	case root.Kind == yaml.MappingNode:
-		keys := []string{"name", "utc_offset", "on_error", "rules"}
+		keys := []string{"name", "utc_offset", "on_error", "counters", "rules"}
 		if isOwn {
 			keys = append(keys, "facts")
 		}
 		top := reader.fields(root, i18n.Textf("{yaml}the file"), keys...)
 		reader.requireSameFacts(top["facts"], target.Facts)
 		if list = reader.requiredField(top, root, "rules", "add at least one rule"); list == nil {
-			return set, nil
+			return set, nil, nil
 		}
 		set.Rules = reader.addedRules(list)
-		reader.checkUTCOffset(root, top["utc_offset"], set)
-		return set, list.Content
+		var added []*Counter
+		if counters = top["counters"]; counters != nil {
+			added = reader.counters(counters, target.UTCOffset)
+		}
+		reader.checkUTCOffset(root, top["utc_offset"], set, added)
+		isReplaced := func(c *Counter) bool { return findCounter(added, c.Name) != nil }
+		set.Counters = append(slices.DeleteFunc(slices.Clone(set.Counters), isReplaced), added...)
+		return set, list.Content, counters
 	}
 	set.Rules = reader.addedRules(list)
-	return set, list.Content
+	return set, list.Content, nil
 }
 
 // checkUTCOffset records an error if the added rules read the hour or weekday and assume a
 // different utc_offset than the set. Merging would shift the hours that they refer to. n is the
 // utc_offset node of the addition, or nil.
-func (reader *yamlReader) checkUTCOffset(root, n *yaml.Node, set *Set) {
+func (reader *yamlReader) checkUTCOffset(root, n *yaml.Node, set *Set, counters []*Counter) {
 	errorNode, offset := root, defaultOffset
 	if n != nil {
 		errorNode, offset = n, reader.offset(n)
@@ -139,7 +150,8 @@ func (reader *yamlReader) checkUTCOffset(root, n *yaml.Node, set *Set) {
 		return strings.Contains(r.When, "payment.hour") || strings.Contains(r.When, "payment.weekday") ||
 			strings.Contains(r.When, ".paid_count_today") || strings.Contains(r.When, ".paid_amount_today")
 	}
-	if offset != set.UTCOffset && slices.ContainsFunc(set.Rules, readsClock) {
+	countsByClock := func(c *Counter) bool { return c.Window.Calendar != "" || readsClock(&Rule{When: c.Where}) }
+	if offset != set.UTCOffset && (slices.ContainsFunc(set.Rules, readsClock) || slices.ContainsFunc(counters, countsByClock)) {
 		formatOffset := func(offset time.Duration) string {
 			return time.Unix(0, 0).In(time.FixedZone("", int(offset.Seconds()))).Format("-07:00")
 		}

@@ -44,7 +44,7 @@ func (p *Program) FindRulesWithMissingFacts(collected *NeededFacts) *RulesWithMi
 // readsOnDemandFacts reports whether an expression reads facts that the node collects only on demand.
 func (c *closureCompiler) readsOnDemandFacts(e ast.Expr) (reads bool) {
 	ast.PreOrderVisit(e, ast.NewExprVisitor(func(e ast.Expr) {
-		if f := c.fact(e); f != nil && (f.isPaymentCounter || f.isAboutProducts) {
+		if f := c.fact(e); f != nil && (f.isPaymentCounter || f.counter != nil || f.isAboutProducts) {
 			reads = true
 		}
 	}))

@@ -99,8 +99,15 @@ func (n *nameChecker) check(name string, root ast.Expr) {
 			return
 		}
 	}
-	if own := risk.FactPrefix + name; slices.Contains(known, own) {
-		n.report(root, "undeclared fact %q; write %s", name, own)
+	for _, prefix := range []string{risk.FactPrefix, CounterPrefix} {
+		if slices.Contains(known, prefix+name) {
+			n.report(root, "undeclared fact %q; write %s", name, prefix+name)
+			return
+		}
+	}
+	if values := valuesOfCounter(name, known); len(values) > 0 {
+		n.report(root, "undeclared fact %q; this counter gives %s. For distinct, it needs the key distinct; with only: paid, it has no largest amount and no times",
+			name, strings.Join(values, ", "))
 		return
 	}
 	n.report(root, "undeclared fact %q%s", name, problem.SuggestText(name, known))

@@ -33,6 +33,9 @@ func CompileOwn(source []byte) (*Program, error) {
 	for _, r := range program.Rules() {
 		r.ID = OwnPrefix + r.ID
 	}
+	for _, c := range program.set.Counters {
+		c.Name = OwnPrefix + c.Name
+	}
 	return program, nil
 }
 
@@ -155,6 +158,9 @@ func (p *Program) StopsLike(other *Program, id string) bool {
 				parts = append(parts, d.Name, d.Type(), d.Default(), strconv.FormatBool(d.IsRequired))
 			}
 		}
+		for _, c := range r.counters {
+			parts = append(parts, fmt.Sprint(c.ShortName(), c.ID))
+		}
 		return append(parts, r.When, fmt.Sprint(r.Phases, r.Advice, r.Mode))
 	}
 	own := describe(p)
@@ -163,5 +169,7 @@ func (p *Program) StopsLike(other *Program, id string) bool {
 
 func (r *compiledRule) readsDeclared(t *factCatalog, d *Declaration) bool {
 	closures := &closureCompiler{ast: r.ast.NativeRep(), table: t}
-	return closures.readsFact(func(f *fact) bool { return f.declared == d })
+	return closures.readsFact(func(f *fact) bool {
+		return f.declared == d || f.counter != nil && slices.Contains(f.counter.OwnFacts, d.Name)
+	})
 }

@@ -179,7 +179,7 @@ func TestRuleTestCanExpectAFailure(t *testing.T) {
 - {name: other facts, phase: in, facts: {score: 1}, want: {advice: step_up, failed: [r0]}}
 - {name: above the range, phase: in, facts: {tries: 25}, want: {advice: deny, rules: [r0]}}
 - {name: unexpected failure, phase: in, want: {advice: step_up}}
-`))
+`), nil)
 	if err != nil {
 		t.Fatal(err)
 	}

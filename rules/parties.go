@@ -20,6 +20,9 @@ type Grounds struct {
 
 func (r *compiledRule) grounds(listed subjects) Grounds {
 	g := Grounds{velocity: r.velocity}
+	for _, c := range r.counters {
+		g.velocity |= c.subjectsRead()
+	}
 	for _, group := range r.listingGroups {
 		g.listed |= group & listed
 	}

@@ -48,7 +48,7 @@ func (d *Decision) ownAdviceLimit(p *Program, r *compiledRule, f *Facts, spellin
 }
 
 func (f *Facts) copyWithoutListings(from *Facts) {
-	f.Payment, f.Own = from.Payment, from.Own
+	f.Payment, f.Own, f.Counters = from.Payment, from.Own, from.Counters
 	f.Any.Present, f.Any.Lists = from.Any.Present, from.Any.Lists
 	for i := range f.ByRole {
 		f.ByRole[i].Present, f.ByRole[i].Moves = from.ByRole[i].Present, from.ByRole[i].Moves

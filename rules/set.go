@@ -59,6 +59,7 @@ type Set struct {
 	OnError   [risk.Phases]risk.Advice // advice to use if a rule fails, by phase
 	Rules     []*Rule
 	Facts     []*Declaration // only in an own set
+	Counters  []*Counter
 
 	reader *yamlReader
 	facts  *yaml.Node
@@ -92,7 +93,7 @@ func parse(source []byte, isOwn bool) *Set {
 	if root == nil {
 		return set
 	}
-	top := reader.fields(root, i18n.Textf("{yaml}the rule set"), "name", "utc_offset", "on_error", "facts", "rules")
+	top := reader.fields(root, i18n.Textf("{yaml}the rule set"), "name", "utc_offset", "on_error", "facts", "counters", "rules")
 	if set.facts = top["facts"]; set.facts != nil {
 		set.Facts = reader.declarations(set.facts)
 	}
@@ -100,6 +101,9 @@ func parse(source []byte, isOwn bool) *Set {
 	set.Name = reader.text(reader.requiredField(top, root, "name", "add a name for the rule set"), "name", risk.MaxNameBytes)
 	if n := top["utc_offset"]; n != nil {
 		set.UTCOffset = reader.offset(n)
+	}
+	if n := top["counters"]; n != nil {
+		set.Counters = reader.counters(n, set.UTCOffset)
 	}
 	if n := reader.requiredField(top, root, "on_error", "specify the advice to use if a rule fails, such as {pre: step_up, in: step_up, post: observe}"); n != nil {
 		set.OnError = reader.onError(n)

@@ -18,6 +18,19 @@ func (p *Program) WithOnly(ids ...string) *Program {
 	return p.removeRules(func(r *Rule) bool { return !slices.Contains(ids, r.ID) })
 }
 
+// InShadow returns a program in which the rules with these ids run in shadow mode.
+func (p *Program) InShadow(ids ...string) *Program {
+	changed := p.Without()
+	for i, r := range changed.rules { // these are copies, and the index does not depend on the mode
+		if slices.Contains(ids, r.ID) {
+			shadow := *r.Rule
+			shadow.Mode = Shadow
+			r.Rule, changed.set.Rules[i] = &shadow, &shadow
+		}
+	}
+	return changed
+}
+
 // removeRules returns the program without the rules for which isRemoved returns true.
 func (p *Program) removeRules(isRemoved func(*Rule) bool) *Program {
 	set := *p.set

@@ -37,6 +37,7 @@ type fact struct {
 	protocol          uint32   // first protocol in which rule sets may read it; 0 for any
 
 	declared *Declaration // nil unless it is an own fact
+	counter  *Counter     // nil unless it is a value of a declared counter
 }
 
 // factCatalog holds all facts in documentation order, and indexes them by name.
@@ -44,6 +45,8 @@ type factCatalog struct {
 	facts  []*fact
 	byName map[string]*fact
 	names  []string // facts and constants, sorted
+
+	constants map[string]int64 // besides the advice
 
 	declaredIndex map[string]int // positions in Set.Facts, by name
 	isOwn         bool           // the facts are those of an own set

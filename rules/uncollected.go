@@ -1,6 +1,10 @@
 package rules
 
-import "github.com/risknet/risknet/risk"
+import (
+	"slices"
+
+	"github.com/risknet/risknet/risk"
+)
 
 // RulesWithUncollectedFacts returns the rules that read data which the node did not collect in the
 // past. A node collects some data, such as payment counters, only if an active rule needs it.
@@ -16,6 +20,9 @@ func (p *Program) RulesWithUncollectedFacts(collected *NeededFacts) (list []*Rul
 }
 
 func (r *compiledRule) readsUncollectedFacts(collected *NeededFacts) bool {
+	if slices.ContainsFunc(r.counters, func(c *Counter) bool { return !hasCounter(collected.Counters, c.ID) }) {
+		return true
+	}
 	if r.today && !collected.Today || !collected.bySubject.includesSetbacks(&r.bySubject) {
 		return true
 	}

@@ -113,8 +113,15 @@ type NeededFacts struct {
 	Today bool
 	// Parties is true if a rule reads a number of counterparties.
 	Parties bool
+	// Counters has the declared counters, sorted by ID. It must not be changed.
+	Counters []*Counter
 
 	bySubject subjectNeeds
+}
+
+func (w *NeededFacts) addCounters(list []*Counter) {
+	w.Counters = unionOfCounters(w.Counters, list)
+	w.Any = w.Any || len(list) > 0
 }
 
 func (w *NeededFacts) add(set subjects, windows uint8) {
@@ -140,6 +147,7 @@ func (w *NeededFacts) Merge(o *NeededFacts) {
 	w.Today = w.Today || o.Today
 	w.Parties = w.Parties || o.Parties
 	w.bySubject.merge(&o.bySubject)
+	w.addCounters(o.Counters)
 }
 
 // UTCOffset returns the utc_offset of the program's rule set.
@@ -190,6 +198,9 @@ func (c *closureCompiler) eachFact(visit func(*fact)) {
 // NeededProtocol returns the minimum protocol version required to publish the rule set. If the
 // version is not 0, it also returns the name of a fact or a field that requires it.
 func (p *Program) NeededProtocol() (protocol uint32, fact string) {
+	if len(p.set.Counters) > 0 {
+		return countersProtocol, "counters"
+	}
 	for _, r := range p.rules {
 		switch {
 		case protocol >= limitsProtocol:

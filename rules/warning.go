@@ -44,6 +44,7 @@ func (w Warning) Chinese() string {
 //   - advise limit for an amount, but name none
 //   - multiply the result of a division, which has lost its fraction
 //   - divide by a counter or an own fact that can be zero
+//   - take a declared counter that is empty for proof that something is new
 //   - match the default of an own fact by accident, or are own rules that a listing caps
 func (p *Program) Warnings() []Warning {
 	v := newReview(p)
@@ -61,7 +62,10 @@ func (p *Program) Warnings() []Warning {
 		v.reportStopRate(r)
 		v.reportVelocity(r)
 		v.reportMissingLimit(r)
+		v.reportShortHistory(r)
+		v.reportShortWindow(r)
 	}
+	v.reportCounterConditions()
 	for _, r := range slices.Backward(v.rules) { // of two equal rules, report the later one
 		v.reportRedundant(r)
 	}
@@ -127,10 +131,13 @@ func (v *review) isImpossible(r *reviewedRule) bool {
 // reportVelocity warns if a rule reads payment counters but runs in neither of the phases "pre" and
 // "in". A node counts payments only in those phases.
 func (v *review) reportVelocity(r *reviewedRule) {
-	if r.velocity == 0 || r.In(risk.PhasePre) || r.In(risk.PhaseIn) {
+	if len(r.histories) == 0 || r.In(risk.PhasePre) || r.In(risk.PhaseIn) {
 		return
 	}
-	i := slices.IndexFunc(r.reads, func(f *fact) bool { return f.isPaymentCounter })
+	i := slices.IndexFunc(r.reads, func(f *fact) bool { return f.isPaymentCounter || f.counter != nil })
+	if i < 0 { // only its limit reads a counter
+		return
+	}
 	v.warn(r, "%s counts only payments that are checked in phase pre or in, so it stays 0 if payments are checked only in phase %s; add pre and in to the rule's phases",
 		r.reads[i].name, strings.Join(r.PhaseNames(), " or "))
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/risknet/risknet/internal/testkit/await"
 	"github.com/risknet/risknet/internal/testkit/quicktests"
 	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/base/config"
 )
 
 // habitRules stop the payments with the MCC 0002. They read the payer's habit, so that nodes keep it.
@@ -47,6 +48,7 @@ func startCountingNetwork(t *testing.T, rules string) *habitNetwork {
 	var err error
 	n.Local, err = NewLocal(n.ctx, Options{
 		Dir: quicktests.Dir(t), Nodes: 2, Voters: 1, Institutions: []string{"hub", "hub"}, Rules: []byte(rules), Now: time.Now(),
+		Tune:        func(cfg *config.Config) { cfg.Dynamics.Bytes = 1 << 30 }, // no repeated check is forgotten
 		Environment: func(string) node.Environment { return node.Environment{Now: now} },
 	}, slog.New(slog.DiscardHandler))
 	t.Cleanup(func() {

@@ -66,8 +66,10 @@ type Decision struct {
 	// The decision has no authorization result, and its node has deleted outcomes from that time. Without a
 	// finding, do not count the payment as good.
 	OutcomesDeleted bool `protobuf:"varint,19,opt,name=outcomes_deleted,json=outcomesDeleted,proto3" json:"outcomes_deleted,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// The declared counters whose identifiers the check had, as rules have read them.
+	Counters      []*CounterReading `protobuf:"bytes,20,rep,name=counters,proto3" json:"counters,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Decision) Reset() {
@@ -233,6 +235,126 @@ func (x *Decision) GetOutcomesDeleted() bool {
 	return false
 }
 
+func (x *Decision) GetCounters() []*CounterReading {
+	if x != nil {
+		return x.Counters
+	}
+	return nil
+}
+
+// CounterReading holds the values of a declared counter before a payment.
+type CounterReading struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The name in the rule set. That of an own set begins with "own/".
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// A hash of the counter's definition.
+	Id    uint64 `protobuf:"varint,2,opt,name=id,proto3" json:"id,omitempty"`
+	Count int64  `protobuf:"varint,3,opt,name=count,proto3" json:"count,omitempty"`
+	// In minor units of the payment's currency.
+	Amount   int64 `protobuf:"varint,4,opt,name=amount,proto3" json:"amount,omitempty"`
+	Largest  int64 `protobuf:"varint,5,opt,name=largest,proto3" json:"largest,omitempty"`
+	Distinct int64 `protobuf:"varint,6,opt,name=distinct,proto3" json:"distinct,omitempty"`
+	// In seconds. The first two are zero if count is.
+	SinceFirst    int64 `protobuf:"varint,7,opt,name=since_first,json=sinceFirst,proto3" json:"since_first,omitempty"`
+	SinceLast     int64 `protobuf:"varint,8,opt,name=since_last,json=sinceLast,proto3" json:"since_last,omitempty"`
+	History       int64 `protobuf:"varint,9,opt,name=history,proto3" json:"history,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CounterReading) Reset() {
+	*x = CounterReading{}
+	mi := &file_risknet_v1_decisions_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CounterReading) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CounterReading) ProtoMessage() {}
+
+func (x *CounterReading) ProtoReflect() protoreflect.Message {
+	mi := &file_risknet_v1_decisions_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CounterReading.ProtoReflect.Descriptor instead.
+func (*CounterReading) Descriptor() ([]byte, []int) {
+	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *CounterReading) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *CounterReading) GetId() uint64 {
+	if x != nil {
+		return x.Id
+	}
+	return 0
+}
+
+func (x *CounterReading) GetCount() int64 {
+	if x != nil {
+		return x.Count
+	}
+	return 0
+}
+
+func (x *CounterReading) GetAmount() int64 {
+	if x != nil {
+		return x.Amount
+	}
+	return 0
+}
+
+func (x *CounterReading) GetLargest() int64 {
+	if x != nil {
+		return x.Largest
+	}
+	return 0
+}
+
+func (x *CounterReading) GetDistinct() int64 {
+	if x != nil {
+		return x.Distinct
+	}
+	return 0
+}
+
+func (x *CounterReading) GetSinceFirst() int64 {
+	if x != nil {
+		return x.SinceFirst
+	}
+	return 0
+}
+
+func (x *CounterReading) GetSinceLast() int64 {
+	if x != nil {
+		return x.SinceLast
+	}
+	return 0
+}
+
+func (x *CounterReading) GetHistory() int64 {
+	if x != nil {
+		return x.History
+	}
+	return 0
+}
+
 // RuleEvidence is one listing, as the rules saw it.
 type RuleEvidence struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -260,7 +382,7 @@ type RuleEvidence struct {
 
 func (x *RuleEvidence) Reset() {
 	*x = RuleEvidence{}
-	mi := &file_risknet_v1_decisions_proto_msgTypes[1]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -272,7 +394,7 @@ func (x *RuleEvidence) String() string {
 func (*RuleEvidence) ProtoMessage() {}
 
 func (x *RuleEvidence) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_decisions_proto_msgTypes[1]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -285,7 +407,7 @@ func (x *RuleEvidence) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RuleEvidence.ProtoReflect.Descriptor instead.
 func (*RuleEvidence) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{1}
+	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *RuleEvidence) GetRole() string {
@@ -432,7 +554,7 @@ type Facts struct {
 
 func (x *Facts) Reset() {
 	*x = Facts{}
-	mi := &file_risknet_v1_decisions_proto_msgTypes[2]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -444,7 +566,7 @@ func (x *Facts) String() string {
 func (*Facts) ProtoMessage() {}
 
 func (x *Facts) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_decisions_proto_msgTypes[2]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -457,7 +579,7 @@ func (x *Facts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Facts.ProtoReflect.Descriptor instead.
 func (*Facts) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{2}
+	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *Facts) GetAbout() string {
@@ -715,7 +837,7 @@ type PaymentOutcome struct {
 
 func (x *PaymentOutcome) Reset() {
 	*x = PaymentOutcome{}
-	mi := &file_risknet_v1_decisions_proto_msgTypes[3]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -727,7 +849,7 @@ func (x *PaymentOutcome) String() string {
 func (*PaymentOutcome) ProtoMessage() {}
 
 func (x *PaymentOutcome) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_decisions_proto_msgTypes[3]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -740,7 +862,7 @@ func (x *PaymentOutcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PaymentOutcome.ProtoReflect.Descriptor instead.
 func (*PaymentOutcome) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{3}
+	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *PaymentOutcome) GetDecisionId() string {
@@ -828,7 +950,7 @@ type GetDecisionRequest struct {
 
 func (x *GetDecisionRequest) Reset() {
 	*x = GetDecisionRequest{}
-	mi := &file_risknet_v1_decisions_proto_msgTypes[4]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -840,7 +962,7 @@ func (x *GetDecisionRequest) String() string {
 func (*GetDecisionRequest) ProtoMessage() {}
 
 func (x *GetDecisionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_decisions_proto_msgTypes[4]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -853,7 +975,7 @@ func (x *GetDecisionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetDecisionRequest.ProtoReflect.Descriptor instead.
 func (*GetDecisionRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{4}
+	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *GetDecisionRequest) GetId() string {
@@ -914,7 +1036,7 @@ type ListDecisionsRequest struct {
 
 func (x *ListDecisionsRequest) Reset() {
 	*x = ListDecisionsRequest{}
-	mi := &file_risknet_v1_decisions_proto_msgTypes[5]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -926,7 +1048,7 @@ func (x *ListDecisionsRequest) String() string {
 func (*ListDecisionsRequest) ProtoMessage() {}
 
 func (x *ListDecisionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_decisions_proto_msgTypes[5]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -939,7 +1061,7 @@ func (x *ListDecisionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDecisionsRequest.ProtoReflect.Descriptor instead.
 func (*ListDecisionsRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{5}
+	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ListDecisionsRequest) GetTransactionId() string {
@@ -1069,7 +1191,7 @@ type ListDecisionsResponse struct {
 
 func (x *ListDecisionsResponse) Reset() {
 	*x = ListDecisionsResponse{}
-	mi := &file_risknet_v1_decisions_proto_msgTypes[6]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1081,7 +1203,7 @@ func (x *ListDecisionsResponse) String() string {
 func (*ListDecisionsResponse) ProtoMessage() {}
 
 func (x *ListDecisionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_decisions_proto_msgTypes[6]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1094,7 +1216,7 @@ func (x *ListDecisionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDecisionsResponse.ProtoReflect.Descriptor instead.
 func (*ListDecisionsResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{6}
+	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ListDecisionsResponse) GetDecisions() []*Decision {
@@ -1171,7 +1293,7 @@ type FindEarlierTokensRequest struct {
 
 func (x *FindEarlierTokensRequest) Reset() {
 	*x = FindEarlierTokensRequest{}
-	mi := &file_risknet_v1_decisions_proto_msgTypes[7]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1183,7 +1305,7 @@ func (x *FindEarlierTokensRequest) String() string {
 func (*FindEarlierTokensRequest) ProtoMessage() {}
 
 func (x *FindEarlierTokensRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_decisions_proto_msgTypes[7]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1196,7 +1318,7 @@ func (x *FindEarlierTokensRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindEarlierTokensRequest.ProtoReflect.Descriptor instead.
 func (*FindEarlierTokensRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{7}
+	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *FindEarlierTokensRequest) GetSubjects() []*Subject {
@@ -1217,7 +1339,7 @@ type FindEarlierTokensResponse struct {
 
 func (x *FindEarlierTokensResponse) Reset() {
 	*x = FindEarlierTokensResponse{}
-	mi := &file_risknet_v1_decisions_proto_msgTypes[8]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1229,7 +1351,7 @@ func (x *FindEarlierTokensResponse) String() string {
 func (*FindEarlierTokensResponse) ProtoMessage() {}
 
 func (x *FindEarlierTokensResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_decisions_proto_msgTypes[8]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1242,7 +1364,7 @@ func (x *FindEarlierTokensResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindEarlierTokensResponse.ProtoReflect.Descriptor instead.
 func (*FindEarlierTokensResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{8}
+	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *FindEarlierTokensResponse) GetSubjects() []*Subject {
@@ -1266,7 +1388,7 @@ type ReportOutcomesRequest struct {
 
 func (x *ReportOutcomesRequest) Reset() {
 	*x = ReportOutcomesRequest{}
-	mi := &file_risknet_v1_decisions_proto_msgTypes[9]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1278,7 +1400,7 @@ func (x *ReportOutcomesRequest) String() string {
 func (*ReportOutcomesRequest) ProtoMessage() {}
 
 func (x *ReportOutcomesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_decisions_proto_msgTypes[9]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1291,7 +1413,7 @@ func (x *ReportOutcomesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportOutcomesRequest.ProtoReflect.Descriptor instead.
 func (*ReportOutcomesRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{9}
+	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ReportOutcomesRequest) GetOutcomes() []*PaymentOutcome {
@@ -1325,7 +1447,7 @@ type ReportOutcomesResponse struct {
 
 func (x *ReportOutcomesResponse) Reset() {
 	*x = ReportOutcomesResponse{}
-	mi := &file_risknet_v1_decisions_proto_msgTypes[10]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1337,7 +1459,7 @@ func (x *ReportOutcomesResponse) String() string {
 func (*ReportOutcomesResponse) ProtoMessage() {}
 
 func (x *ReportOutcomesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_decisions_proto_msgTypes[10]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1350,7 +1472,7 @@ func (x *ReportOutcomesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportOutcomesResponse.ProtoReflect.Descriptor instead.
 func (*ReportOutcomesResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{10}
+	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ReportOutcomesResponse) GetResults() []*PaymentOutcomeResult {
@@ -1375,7 +1497,7 @@ type PaymentOutcomeResult struct {
 
 func (x *PaymentOutcomeResult) Reset() {
 	*x = PaymentOutcomeResult{}
-	mi := &file_risknet_v1_decisions_proto_msgTypes[11]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1387,7 +1509,7 @@ func (x *PaymentOutcomeResult) String() string {
 func (*PaymentOutcomeResult) ProtoMessage() {}
 
 func (x *PaymentOutcomeResult) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_decisions_proto_msgTypes[11]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1400,7 +1522,7 @@ func (x *PaymentOutcomeResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PaymentOutcomeResult.ProtoReflect.Descriptor instead.
 func (*PaymentOutcomeResult) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{11}
+	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *PaymentOutcomeResult) GetDecisions() uint32 {
@@ -1438,7 +1560,7 @@ type FindPaymentsRequest struct {
 
 func (x *FindPaymentsRequest) Reset() {
 	*x = FindPaymentsRequest{}
-	mi := &file_risknet_v1_decisions_proto_msgTypes[12]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1450,7 +1572,7 @@ func (x *FindPaymentsRequest) String() string {
 func (*FindPaymentsRequest) ProtoMessage() {}
 
 func (x *FindPaymentsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_decisions_proto_msgTypes[12]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1463,7 +1585,7 @@ func (x *FindPaymentsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindPaymentsRequest.ProtoReflect.Descriptor instead.
 func (*FindPaymentsRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{12}
+	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *FindPaymentsRequest) GetTransactionIds() []string {
@@ -1497,7 +1619,7 @@ type FindPaymentsResponse struct {
 
 func (x *FindPaymentsResponse) Reset() {
 	*x = FindPaymentsResponse{}
-	mi := &file_risknet_v1_decisions_proto_msgTypes[13]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1509,7 +1631,7 @@ func (x *FindPaymentsResponse) String() string {
 func (*FindPaymentsResponse) ProtoMessage() {}
 
 func (x *FindPaymentsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_decisions_proto_msgTypes[13]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1522,7 +1644,7 @@ func (x *FindPaymentsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindPaymentsResponse.ProtoReflect.Descriptor instead.
 func (*FindPaymentsResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{13}
+	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *FindPaymentsResponse) GetFound() []*FoundPayments {
@@ -1537,14 +1659,16 @@ type FoundPayments struct {
 	// With id, time, payment, subjects, advice and all outcomes. answer.decision_id is always set.
 	Answers []*Decision `protobuf:"bytes,1,rep,name=answers,proto3" json:"answers,omitempty"`
 	// Why not all answers are here.
-	Error         string `protobuf:"bytes,2,opt,name=error,proto3" json:"error,omitempty"`
+	Error string `protobuf:"bytes,2,opt,name=error,proto3" json:"error,omitempty"`
+	// The refunds with the transaction id, without their outcomes.
+	Refunds       []*Decision `protobuf:"bytes,3,rep,name=refunds,proto3" json:"refunds,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *FoundPayments) Reset() {
 	*x = FoundPayments{}
-	mi := &file_risknet_v1_decisions_proto_msgTypes[14]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1556,7 +1680,7 @@ func (x *FoundPayments) String() string {
 func (*FoundPayments) ProtoMessage() {}
 
 func (x *FoundPayments) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_decisions_proto_msgTypes[14]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1569,7 +1693,7 @@ func (x *FoundPayments) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FoundPayments.ProtoReflect.Descriptor instead.
 func (*FoundPayments) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{14}
+	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *FoundPayments) GetAnswers() []*Decision {
@@ -1586,12 +1710,19 @@ func (x *FoundPayments) GetError() string {
 	return ""
 }
 
+func (x *FoundPayments) GetRefunds() []*Decision {
+	if x != nil {
+		return x.Refunds
+	}
+	return nil
+}
+
 var File_risknet_v1_decisions_proto protoreflect.FileDescriptor
 
 const file_risknet_v1_decisions_proto_rawDesc = "" +
 	"\n" +
 	"\x1arisknet/v1/decisions.proto\x12\n" +
-	"risknet.v1\x1a\x16risknet/v1/check.proto\"\x8f\x06\n" +
+	"risknet.v1\x1a\x16risknet/v1/check.proto\"\xc7\x06\n" +
 	"\bDecision\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x13\n" +
 	"\x05at_ms\x18\x02 \x01(\x03R\x04atMs\x12 \n" +
@@ -1612,11 +1743,24 @@ const file_risknet_v1_decisions_proto_rawDesc = "" +
 	"\x04past\x18\x10 \x01(\bH\x00R\x04past\x88\x01\x01\x124\n" +
 	"\bevidence\x18\x11 \x03(\v2\x18.risknet.v1.RuleEvidenceR\bevidence\x12!\n" +
 	"\fonly_finding\x18\x12 \x01(\bR\vonlyFinding\x12)\n" +
-	"\x10outcomes_deleted\x18\x13 \x01(\bR\x0foutcomesDeleted\x1a;\n" +
+	"\x10outcomes_deleted\x18\x13 \x01(\bR\x0foutcomesDeleted\x126\n" +
+	"\bcounters\x18\x14 \x03(\v2\x1a.risknet.v1.CounterReadingR\bcounters\x1a;\n" +
 	"\rOwnFactsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\a\n" +
-	"\x05_past\"\xe6\x02\n" +
+	"\x05_past\"\xf2\x01\n" +
+	"\x0eCounterReading\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x0e\n" +
+	"\x02id\x18\x02 \x01(\x04R\x02id\x12\x14\n" +
+	"\x05count\x18\x03 \x01(\x03R\x05count\x12\x16\n" +
+	"\x06amount\x18\x04 \x01(\x03R\x06amount\x12\x18\n" +
+	"\alargest\x18\x05 \x01(\x03R\alargest\x12\x1a\n" +
+	"\bdistinct\x18\x06 \x01(\x03R\bdistinct\x12\x1f\n" +
+	"\vsince_first\x18\a \x01(\x03R\n" +
+	"sinceFirst\x12\x1d\n" +
+	"\n" +
+	"since_last\x18\b \x01(\x03R\tsinceLast\x12\x18\n" +
+	"\ahistory\x18\t \x01(\x03R\ahistory\"\xe6\x02\n" +
 	"\fRuleEvidence\x12\x12\n" +
 	"\x04role\x18\x01 \x01(\tR\x04role\x12!\n" +
 	"\fsubject_kind\x18\x02 \x01(\tR\vsubjectKind\x12\x12\n" +
@@ -1738,10 +1882,11 @@ const file_risknet_v1_decisions_proto_rawDesc = "" +
 	"\vinstitution\x18\x02 \x01(\tR\vinstitution\x12\x17\n" +
 	"\afrom_ms\x18\x03 \x03(\x03R\x06fromMs\"G\n" +
 	"\x14FindPaymentsResponse\x12/\n" +
-	"\x05found\x18\x01 \x03(\v2\x19.risknet.v1.FoundPaymentsR\x05found\"U\n" +
+	"\x05found\x18\x01 \x03(\v2\x19.risknet.v1.FoundPaymentsR\x05found\"\x85\x01\n" +
 	"\rFoundPayments\x12.\n" +
 	"\aanswers\x18\x01 \x03(\v2\x14.risknet.v1.DecisionR\aanswers\x12\x14\n" +
-	"\x05error\x18\x02 \x01(\tR\x05error2\xb4\x03\n" +
+	"\x05error\x18\x02 \x01(\tR\x05error\x12.\n" +
+	"\arefunds\x18\x03 \x03(\v2\x14.risknet.v1.DecisionR\arefunds2\xb4\x03\n" +
 	"\tDecisions\x12C\n" +
 	"\vGetDecision\x12\x1e.risknet.v1.GetDecisionRequest\x1a\x14.risknet.v1.Decision\x12T\n" +
 	"\rListDecisions\x12 .risknet.v1.ListDecisionsRequest\x1a!.risknet.v1.ListDecisionsResponse\x12W\n" +
@@ -1761,60 +1906,63 @@ func file_risknet_v1_decisions_proto_rawDescGZIP() []byte {
 	return file_risknet_v1_decisions_proto_rawDescData
 }
 
-var file_risknet_v1_decisions_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
+var file_risknet_v1_decisions_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
 var file_risknet_v1_decisions_proto_goTypes = []any{
 	(*Decision)(nil),                  // 0: risknet.v1.Decision
-	(*RuleEvidence)(nil),              // 1: risknet.v1.RuleEvidence
-	(*Facts)(nil),                     // 2: risknet.v1.Facts
-	(*PaymentOutcome)(nil),            // 3: risknet.v1.PaymentOutcome
-	(*GetDecisionRequest)(nil),        // 4: risknet.v1.GetDecisionRequest
-	(*ListDecisionsRequest)(nil),      // 5: risknet.v1.ListDecisionsRequest
-	(*ListDecisionsResponse)(nil),     // 6: risknet.v1.ListDecisionsResponse
-	(*FindEarlierTokensRequest)(nil),  // 7: risknet.v1.FindEarlierTokensRequest
-	(*FindEarlierTokensResponse)(nil), // 8: risknet.v1.FindEarlierTokensResponse
-	(*ReportOutcomesRequest)(nil),     // 9: risknet.v1.ReportOutcomesRequest
-	(*ReportOutcomesResponse)(nil),    // 10: risknet.v1.ReportOutcomesResponse
-	(*PaymentOutcomeResult)(nil),      // 11: risknet.v1.PaymentOutcomeResult
-	(*FindPaymentsRequest)(nil),       // 12: risknet.v1.FindPaymentsRequest
-	(*FindPaymentsResponse)(nil),      // 13: risknet.v1.FindPaymentsResponse
-	(*FoundPayments)(nil),             // 14: risknet.v1.FoundPayments
-	nil,                               // 15: risknet.v1.Decision.OwnFactsEntry
-	(*Payment)(nil),                   // 16: risknet.v1.Payment
-	(*Subject)(nil),                   // 17: risknet.v1.Subject
-	(*CheckResponse)(nil),             // 18: risknet.v1.CheckResponse
+	(*CounterReading)(nil),            // 1: risknet.v1.CounterReading
+	(*RuleEvidence)(nil),              // 2: risknet.v1.RuleEvidence
+	(*Facts)(nil),                     // 3: risknet.v1.Facts
+	(*PaymentOutcome)(nil),            // 4: risknet.v1.PaymentOutcome
+	(*GetDecisionRequest)(nil),        // 5: risknet.v1.GetDecisionRequest
+	(*ListDecisionsRequest)(nil),      // 6: risknet.v1.ListDecisionsRequest
+	(*ListDecisionsResponse)(nil),     // 7: risknet.v1.ListDecisionsResponse
+	(*FindEarlierTokensRequest)(nil),  // 8: risknet.v1.FindEarlierTokensRequest
+	(*FindEarlierTokensResponse)(nil), // 9: risknet.v1.FindEarlierTokensResponse
+	(*ReportOutcomesRequest)(nil),     // 10: risknet.v1.ReportOutcomesRequest
+	(*ReportOutcomesResponse)(nil),    // 11: risknet.v1.ReportOutcomesResponse
+	(*PaymentOutcomeResult)(nil),      // 12: risknet.v1.PaymentOutcomeResult
+	(*FindPaymentsRequest)(nil),       // 13: risknet.v1.FindPaymentsRequest
+	(*FindPaymentsResponse)(nil),      // 14: risknet.v1.FindPaymentsResponse
+	(*FoundPayments)(nil),             // 15: risknet.v1.FoundPayments
+	nil,                               // 16: risknet.v1.Decision.OwnFactsEntry
+	(*Payment)(nil),                   // 17: risknet.v1.Payment
+	(*Subject)(nil),                   // 18: risknet.v1.Subject
+	(*CheckResponse)(nil),             // 19: risknet.v1.CheckResponse
 }
 var file_risknet_v1_decisions_proto_depIdxs = []int32{
-	16, // 0: risknet.v1.Decision.payment:type_name -> risknet.v1.Payment
-	17, // 1: risknet.v1.Decision.subjects:type_name -> risknet.v1.Subject
-	18, // 2: risknet.v1.Decision.answer:type_name -> risknet.v1.CheckResponse
-	2,  // 3: risknet.v1.Decision.facts:type_name -> risknet.v1.Facts
-	3,  // 4: risknet.v1.Decision.outcomes:type_name -> risknet.v1.PaymentOutcome
-	15, // 5: risknet.v1.Decision.own_facts:type_name -> risknet.v1.Decision.OwnFactsEntry
-	1,  // 6: risknet.v1.Decision.evidence:type_name -> risknet.v1.RuleEvidence
-	17, // 7: risknet.v1.PaymentOutcome.subjects:type_name -> risknet.v1.Subject
-	17, // 8: risknet.v1.ListDecisionsRequest.subject:type_name -> risknet.v1.Subject
-	0,  // 9: risknet.v1.ListDecisionsResponse.decisions:type_name -> risknet.v1.Decision
-	17, // 10: risknet.v1.FindEarlierTokensRequest.subjects:type_name -> risknet.v1.Subject
-	17, // 11: risknet.v1.FindEarlierTokensResponse.subjects:type_name -> risknet.v1.Subject
-	3,  // 12: risknet.v1.ReportOutcomesRequest.outcomes:type_name -> risknet.v1.PaymentOutcome
-	11, // 13: risknet.v1.ReportOutcomesResponse.results:type_name -> risknet.v1.PaymentOutcomeResult
-	14, // 14: risknet.v1.FindPaymentsResponse.found:type_name -> risknet.v1.FoundPayments
-	0,  // 15: risknet.v1.FoundPayments.answers:type_name -> risknet.v1.Decision
-	4,  // 16: risknet.v1.Decisions.GetDecision:input_type -> risknet.v1.GetDecisionRequest
-	5,  // 17: risknet.v1.Decisions.ListDecisions:input_type -> risknet.v1.ListDecisionsRequest
-	9,  // 18: risknet.v1.Decisions.ReportOutcomes:input_type -> risknet.v1.ReportOutcomesRequest
-	12, // 19: risknet.v1.Decisions.FindPayments:input_type -> risknet.v1.FindPaymentsRequest
-	7,  // 20: risknet.v1.Decisions.FindEarlierTokens:input_type -> risknet.v1.FindEarlierTokensRequest
-	0,  // 21: risknet.v1.Decisions.GetDecision:output_type -> risknet.v1.Decision
-	6,  // 22: risknet.v1.Decisions.ListDecisions:output_type -> risknet.v1.ListDecisionsResponse
-	10, // 23: risknet.v1.Decisions.ReportOutcomes:output_type -> risknet.v1.ReportOutcomesResponse
-	13, // 24: risknet.v1.Decisions.FindPayments:output_type -> risknet.v1.FindPaymentsResponse
-	8,  // 25: risknet.v1.Decisions.FindEarlierTokens:output_type -> risknet.v1.FindEarlierTokensResponse
-	21, // [21:26] is the sub-list for method output_type
-	16, // [16:21] is the sub-list for method input_type
-	16, // [16:16] is the sub-list for extension type_name
-	16, // [16:16] is the sub-list for extension extendee
-	0,  // [0:16] is the sub-list for field type_name
+	17, // 0: risknet.v1.Decision.payment:type_name -> risknet.v1.Payment
+	18, // 1: risknet.v1.Decision.subjects:type_name -> risknet.v1.Subject
+	19, // 2: risknet.v1.Decision.answer:type_name -> risknet.v1.CheckResponse
+	3,  // 3: risknet.v1.Decision.facts:type_name -> risknet.v1.Facts
+	4,  // 4: risknet.v1.Decision.outcomes:type_name -> risknet.v1.PaymentOutcome
+	16, // 5: risknet.v1.Decision.own_facts:type_name -> risknet.v1.Decision.OwnFactsEntry
+	2,  // 6: risknet.v1.Decision.evidence:type_name -> risknet.v1.RuleEvidence
+	1,  // 7: risknet.v1.Decision.counters:type_name -> risknet.v1.CounterReading
+	18, // 8: risknet.v1.PaymentOutcome.subjects:type_name -> risknet.v1.Subject
+	18, // 9: risknet.v1.ListDecisionsRequest.subject:type_name -> risknet.v1.Subject
+	0,  // 10: risknet.v1.ListDecisionsResponse.decisions:type_name -> risknet.v1.Decision
+	18, // 11: risknet.v1.FindEarlierTokensRequest.subjects:type_name -> risknet.v1.Subject
+	18, // 12: risknet.v1.FindEarlierTokensResponse.subjects:type_name -> risknet.v1.Subject
+	4,  // 13: risknet.v1.ReportOutcomesRequest.outcomes:type_name -> risknet.v1.PaymentOutcome
+	12, // 14: risknet.v1.ReportOutcomesResponse.results:type_name -> risknet.v1.PaymentOutcomeResult
+	15, // 15: risknet.v1.FindPaymentsResponse.found:type_name -> risknet.v1.FoundPayments
+	0,  // 16: risknet.v1.FoundPayments.answers:type_name -> risknet.v1.Decision
+	0,  // 17: risknet.v1.FoundPayments.refunds:type_name -> risknet.v1.Decision
+	5,  // 18: risknet.v1.Decisions.GetDecision:input_type -> risknet.v1.GetDecisionRequest
+	6,  // 19: risknet.v1.Decisions.ListDecisions:input_type -> risknet.v1.ListDecisionsRequest
+	10, // 20: risknet.v1.Decisions.ReportOutcomes:input_type -> risknet.v1.ReportOutcomesRequest
+	13, // 21: risknet.v1.Decisions.FindPayments:input_type -> risknet.v1.FindPaymentsRequest
+	8,  // 22: risknet.v1.Decisions.FindEarlierTokens:input_type -> risknet.v1.FindEarlierTokensRequest
+	0,  // 23: risknet.v1.Decisions.GetDecision:output_type -> risknet.v1.Decision
+	7,  // 24: risknet.v1.Decisions.ListDecisions:output_type -> risknet.v1.ListDecisionsResponse
+	11, // 25: risknet.v1.Decisions.ReportOutcomes:output_type -> risknet.v1.ReportOutcomesResponse
+	14, // 26: risknet.v1.Decisions.FindPayments:output_type -> risknet.v1.FindPaymentsResponse
+	9,  // 27: risknet.v1.Decisions.FindEarlierTokens:output_type -> risknet.v1.FindEarlierTokensResponse
+	23, // [23:28] is the sub-list for method output_type
+	18, // [18:23] is the sub-list for method input_type
+	18, // [18:18] is the sub-list for extension type_name
+	18, // [18:18] is the sub-list for extension extendee
+	0,  // [0:18] is the sub-list for field type_name
 }
 
 func init() { file_risknet_v1_decisions_proto_init() }
@@ -1830,7 +1978,7 @@ func file_risknet_v1_decisions_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_risknet_v1_decisions_proto_rawDesc), len(file_risknet_v1_decisions_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   16,
+			NumMessages:   17,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

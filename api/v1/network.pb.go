@@ -6806,7 +6806,8 @@ type CounterMemory struct {
 	// How long a payment is recognised if it is checked again; at most a day.
 	RepeatsMs int64 `protobuf:"varint,5,opt,name=repeats_ms,json=repeatsMs,proto3" json:"repeats_ms,omitempty"`
 	// How long the habits of idle customers are kept, if that is less than 30 days.
-	HabitsMs      int64 `protobuf:"varint,6,opt,name=habits_ms,json=habitsMs,proto3" json:"habits_ms,omitempty"`
+	HabitsMs      int64         `protobuf:"varint,6,opt,name=habits_ms,json=habitsMs,proto3" json:"habits_ms,omitempty"`
+	Fills         *CounterFills `protobuf:"bytes,7,opt,name=fills,proto3" json:"fills,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6879,6 +6880,149 @@ func (x *CounterMemory) GetRepeatsMs() int64 {
 func (x *CounterMemory) GetHabitsMs() int64 {
 	if x != nil {
 		return x.HabitsMs
+	}
+	return 0
+}
+
+func (x *CounterMemory) GetFills() *CounterFills {
+	if x != nil {
+		return x.Fills
+	}
+	return nil
+}
+
+// CounterFills says which rules wait for their counters at one node.
+type CounterFills struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// These run in shadow mode, and their former versions stay in force.
+	WaitingRules []string `protobuf:"bytes,1,rep,name=waiting_rules,json=waitingRules,proto3" json:"waiting_rules,omitempty"`
+	// All declared counters, and the built-in ones that are being filled.
+	Counters      []*CounterFill `protobuf:"bytes,2,rep,name=counters,proto3" json:"counters,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CounterFills) Reset() {
+	*x = CounterFills{}
+	mi := &file_risknet_v1_network_proto_msgTypes[92]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CounterFills) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CounterFills) ProtoMessage() {}
+
+func (x *CounterFills) ProtoReflect() protoreflect.Message {
+	mi := &file_risknet_v1_network_proto_msgTypes[92]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CounterFills.ProtoReflect.Descriptor instead.
+func (*CounterFills) Descriptor() ([]byte, []int) {
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{92}
+}
+
+func (x *CounterFills) GetWaitingRules() []string {
+	if x != nil {
+		return x.WaitingRules
+	}
+	return nil
+}
+
+func (x *CounterFills) GetCounters() []*CounterFill {
+	if x != nil {
+		return x.Counters
+	}
+	return nil
+}
+
+type CounterFill struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Such as own/near_limit, or payee for the built-in counters of payees.
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// "filling", "ready", or "too_large" if it does not fit into memory.
+	State string `protobuf:"bytes,2,opt,name=state,proto3" json:"state,omitempty"`
+	// How much of the stored history has been read.
+	Percent uint32 `protobuf:"varint,3,opt,name=percent,proto3" json:"percent,omitempty"`
+	// How far back the history of a declared counter reaches.
+	HistoryMs int64 `protobuf:"varint,4,opt,name=history_ms,json=historyMs,proto3" json:"history_ms,omitempty"`
+	// Its memory. For a counter that is too large, the dynamics.bytes that it needs.
+	Bytes         int64 `protobuf:"varint,5,opt,name=bytes,proto3" json:"bytes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CounterFill) Reset() {
+	*x = CounterFill{}
+	mi := &file_risknet_v1_network_proto_msgTypes[93]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CounterFill) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CounterFill) ProtoMessage() {}
+
+func (x *CounterFill) ProtoReflect() protoreflect.Message {
+	mi := &file_risknet_v1_network_proto_msgTypes[93]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CounterFill.ProtoReflect.Descriptor instead.
+func (*CounterFill) Descriptor() ([]byte, []int) {
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{93}
+}
+
+func (x *CounterFill) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *CounterFill) GetState() string {
+	if x != nil {
+		return x.State
+	}
+	return ""
+}
+
+func (x *CounterFill) GetPercent() uint32 {
+	if x != nil {
+		return x.Percent
+	}
+	return 0
+}
+
+func (x *CounterFill) GetHistoryMs() int64 {
+	if x != nil {
+		return x.HistoryMs
+	}
+	return 0
+}
+
+func (x *CounterFill) GetBytes() int64 {
+	if x != nil {
+		return x.Bytes
 	}
 	return 0
 }
@@ -7426,7 +7570,7 @@ const file_risknet_v1_network_proto_rawDesc = "" +
 	"unrecorded\x18\x03 \x01(\x04R\n" +
 	"unrecorded\x12!\n" +
 	"\fneeded_bytes\x18\x04 \x01(\x03R\vneededBytes\x12$\n" +
-	"\x0edisk_too_small\x18\x05 \x01(\bR\fdiskTooSmall\"\xbe\x01\n" +
+	"\x0edisk_too_small\x18\x05 \x01(\bR\fdiskTooSmall\"\xee\x01\n" +
 	"\rCounterMemory\x12\x14\n" +
 	"\x05bytes\x18\x01 \x01(\x03R\x05bytes\x12\x1b\n" +
 	"\twindow_ms\x18\x02 \x01(\x03R\bwindowMs\x12!\n" +
@@ -7434,7 +7578,18 @@ const file_risknet_v1_network_proto_rawDesc = "" +
 	"\ttoo_small\x18\x04 \x01(\bR\btooSmall\x12\x1d\n" +
 	"\n" +
 	"repeats_ms\x18\x05 \x01(\x03R\trepeatsMs\x12\x1b\n" +
-	"\thabits_ms\x18\x06 \x01(\x03R\bhabitsMs2\x85\x01\n" +
+	"\thabits_ms\x18\x06 \x01(\x03R\bhabitsMs\x12.\n" +
+	"\x05fills\x18\a \x01(\v2\x18.risknet.v1.CounterFillsR\x05fills\"h\n" +
+	"\fCounterFills\x12#\n" +
+	"\rwaiting_rules\x18\x01 \x03(\tR\fwaitingRules\x123\n" +
+	"\bcounters\x18\x02 \x03(\v2\x17.risknet.v1.CounterFillR\bcounters\"\x86\x01\n" +
+	"\vCounterFill\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
+	"\x05state\x18\x02 \x01(\tR\x05state\x12\x18\n" +
+	"\apercent\x18\x03 \x01(\rR\apercent\x12\x1d\n" +
+	"\n" +
+	"history_ms\x18\x04 \x01(\x03R\thistoryMs\x12\x14\n" +
+	"\x05bytes\x18\x05 \x01(\x03R\x05bytes2\x85\x01\n" +
 	"\bCommands\x128\n" +
 	"\x06Submit\x12\x19.risknet.v1.SubmitRequest\x1a\x13.risknet.v1.Receipt\x12?\n" +
 	"\x06Absent\x12\x19.risknet.v1.AbsentRequest\x1a\x1a.risknet.v1.AbsentResponse2\x98\t\n" +
@@ -7493,7 +7648,7 @@ func file_risknet_v1_network_proto_rawDescGZIP() []byte {
 	return file_risknet_v1_network_proto_rawDescData
 }
 
-var file_risknet_v1_network_proto_msgTypes = make([]protoimpl.MessageInfo, 93)
+var file_risknet_v1_network_proto_msgTypes = make([]protoimpl.MessageInfo, 95)
 var file_risknet_v1_network_proto_goTypes = []any{
 	(*SubmitRequest)(nil),            // 0: risknet.v1.SubmitRequest
 	(*Receipt)(nil),                  // 1: risknet.v1.Receipt
@@ -7587,26 +7742,28 @@ var file_risknet_v1_network_proto_goTypes = []any{
 	(*CosignResponse)(nil),           // 89: risknet.v1.CosignResponse
 	(*Recording)(nil),                // 90: risknet.v1.Recording
 	(*CounterMemory)(nil),            // 91: risknet.v1.CounterMemory
-	nil,                              // 92: risknet.v1.OwnControls.SharedSettingsEntry
-	(*Head)(nil),                     // 93: risknet.v1.Head
-	(*Scope)(nil),                    // 94: risknet.v1.Scope
-	(*Exit)(nil),                     // 95: risknet.v1.Exit
-	(*Taken)(nil),                    // 96: risknet.v1.Taken
+	(*CounterFills)(nil),             // 92: risknet.v1.CounterFills
+	(*CounterFill)(nil),              // 93: risknet.v1.CounterFill
+	nil,                              // 94: risknet.v1.OwnControls.SharedSettingsEntry
+	(*Head)(nil),                     // 95: risknet.v1.Head
+	(*Scope)(nil),                    // 96: risknet.v1.Scope
+	(*Exit)(nil),                     // 97: risknet.v1.Exit
+	(*Taken)(nil),                    // 98: risknet.v1.Taken
 }
 var file_risknet_v1_network_proto_depIdxs = []int32{
 	6,  // 0: risknet.v1.Receipt.outcomes:type_name -> risknet.v1.Outcome
-	93, // 1: risknet.v1.Receipt.head:type_name -> risknet.v1.Head
+	95, // 1: risknet.v1.Receipt.head:type_name -> risknet.v1.Head
 	1,  // 2: risknet.v1.ForwardAnswer.receipt:type_name -> risknet.v1.Receipt
 	9,  // 3: risknet.v1.NetworkResponse.nodes:type_name -> risknet.v1.Node
-	93, // 4: risknet.v1.NetworkResponse.head:type_name -> risknet.v1.Head
+	95, // 4: risknet.v1.NetworkResponse.head:type_name -> risknet.v1.Head
 	12, // 5: risknet.v1.RevocationsResponse.revocations:type_name -> risknet.v1.Revocation
 	14, // 6: risknet.v1.ListingsRequest.tokens:type_name -> risknet.v1.AskedListing
 	16, // 7: risknet.v1.ListingsResponse.listings:type_name -> risknet.v1.Listing
-	93, // 8: risknet.v1.ListingsResponse.head:type_name -> risknet.v1.Head
-	94, // 9: risknet.v1.Listing.scope:type_name -> risknet.v1.Scope
+	95, // 8: risknet.v1.ListingsResponse.head:type_name -> risknet.v1.Head
+	96, // 9: risknet.v1.Listing.scope:type_name -> risknet.v1.Scope
 	21, // 10: risknet.v1.Listing.evidence:type_name -> risknet.v1.Evidence
-	95, // 11: risknet.v1.Listing.exit:type_name -> risknet.v1.Exit
-	96, // 12: risknet.v1.Listing.taken:type_name -> risknet.v1.Taken
+	97, // 11: risknet.v1.Listing.exit:type_name -> risknet.v1.Exit
+	98, // 12: risknet.v1.Listing.taken:type_name -> risknet.v1.Taken
 	20, // 13: risknet.v1.Listing.identifiers:type_name -> risknet.v1.CaseListing
 	19, // 14: risknet.v1.Listing.findings:type_name -> risknet.v1.Finding
 	17, // 15: risknet.v1.Listing.sides:type_name -> risknet.v1.Sides
@@ -7614,7 +7771,7 @@ var file_risknet_v1_network_proto_depIdxs = []int32{
 	26, // 17: risknet.v1.CompareReportsResponse.matches:type_name -> risknet.v1.ReportMatch
 	25, // 18: risknet.v1.CompareReportsResponse.differences:type_name -> risknet.v1.ReportDifference
 	16, // 19: risknet.v1.FindListingsResponse.listings:type_name -> risknet.v1.Listing
-	93, // 20: risknet.v1.FindListingsResponse.head:type_name -> risknet.v1.Head
+	95, // 20: risknet.v1.FindListingsResponse.head:type_name -> risknet.v1.Head
 	31, // 21: risknet.v1.ListChangesResponse.changes:type_name -> risknet.v1.ListingChange
 	6,  // 22: risknet.v1.PreviewUndoResponse.outcomes:type_name -> risknet.v1.Outcome
 	38, // 23: risknet.v1.RuleSetsResponse.rule_sets:type_name -> risknet.v1.RuleSet
@@ -7627,14 +7784,14 @@ var file_risknet_v1_network_proto_depIdxs = []int32{
 	52, // 30: risknet.v1.InstitutionCodesResponse.codes:type_name -> risknet.v1.InstitutionCodes
 	53, // 31: risknet.v1.InstitutionCodes.institutions:type_name -> risknet.v1.InstitutionCode
 	54, // 32: risknet.v1.InstitutionCode.names:type_name -> risknet.v1.InstitutionName
-	93, // 33: risknet.v1.ProtectionsResponse.head:type_name -> risknet.v1.Head
+	95, // 33: risknet.v1.ProtectionsResponse.head:type_name -> risknet.v1.Head
 	57, // 34: risknet.v1.ProtectionsResponse.protections:type_name -> risknet.v1.Protection
-	94, // 35: risknet.v1.Protection.scope:type_name -> risknet.v1.Scope
+	96, // 35: risknet.v1.Protection.scope:type_name -> risknet.v1.Scope
 	60, // 36: risknet.v1.KeyringResponse.keys:type_name -> risknet.v1.TokenKey
-	94, // 37: risknet.v1.KeyringResponse.scopes:type_name -> risknet.v1.Scope
+	96, // 37: risknet.v1.KeyringResponse.scopes:type_name -> risknet.v1.Scope
 	52, // 38: risknet.v1.KeyringResponse.institution_codes:type_name -> risknet.v1.InstitutionCodes
 	14, // 39: risknet.v1.Override.tokens:type_name -> risknet.v1.AskedListing
-	94, // 40: risknet.v1.Override.scope:type_name -> risknet.v1.Scope
+	96, // 40: risknet.v1.Override.scope:type_name -> risknet.v1.Scope
 	62, // 41: risknet.v1.Override.origin:type_name -> risknet.v1.OverrideOrigin
 	61, // 42: risknet.v1.OverrideBatch.overrides:type_name -> risknet.v1.Override
 	61, // 43: risknet.v1.OverridesResponse.overrides:type_name -> risknet.v1.Override
@@ -7642,7 +7799,7 @@ var file_risknet_v1_network_proto_depIdxs = []int32{
 	70, // 45: risknet.v1.NodeStatusResponse.own_controls:type_name -> risknet.v1.OwnControls
 	91, // 46: risknet.v1.NodeStatusResponse.counters:type_name -> risknet.v1.CounterMemory
 	69, // 47: risknet.v1.NodeStatusResponse.payments:type_name -> risknet.v1.PaymentStatus
-	92, // 48: risknet.v1.OwnControls.shared_settings:type_name -> risknet.v1.OwnControls.SharedSettingsEntry
+	94, // 48: risknet.v1.OwnControls.shared_settings:type_name -> risknet.v1.OwnControls.SharedSettingsEntry
 	73, // 49: risknet.v1.StatusResponse.rows:type_name -> risknet.v1.StatusRow
 	90, // 50: risknet.v1.StatusRow.recording:type_name -> risknet.v1.Recording
 	70, // 51: risknet.v1.StatusRow.own_controls:type_name -> risknet.v1.OwnControls
@@ -7651,85 +7808,87 @@ var file_risknet_v1_network_proto_depIdxs = []int32{
 	84, // 54: risknet.v1.IdentityChecksRequest.known:type_name -> risknet.v1.ExceptionsRequest
 	86, // 55: risknet.v1.IdentityChecksRequest.news:type_name -> risknet.v1.ExceptionsPart
 	87, // 56: risknet.v1.ExceptionsPart.groups:type_name -> risknet.v1.ExceptionGroup
-	94, // 57: risknet.v1.ExceptionsPart.scopes:type_name -> risknet.v1.Scope
-	94, // 58: risknet.v1.ExceptionGroup.scope:type_name -> risknet.v1.Scope
-	0,  // 59: risknet.v1.Commands.Submit:input_type -> risknet.v1.SubmitRequest
-	4,  // 60: risknet.v1.Commands.Absent:input_type -> risknet.v1.AbsentRequest
-	7,  // 61: risknet.v1.Registry.Network:input_type -> risknet.v1.NetworkRequest
-	13, // 62: risknet.v1.Registry.Listings:input_type -> risknet.v1.ListingsRequest
-	22, // 63: risknet.v1.Registry.ExportListings:input_type -> risknet.v1.ExportListingsRequest
-	27, // 64: risknet.v1.Registry.FindListings:input_type -> risknet.v1.FindListingsRequest
-	29, // 65: risknet.v1.Registry.ListChanges:input_type -> risknet.v1.ListChangesRequest
-	32, // 66: risknet.v1.Registry.PreviewUndo:input_type -> risknet.v1.PreviewUndoRequest
-	23, // 67: risknet.v1.Registry.CompareReports:input_type -> risknet.v1.CompareReportsRequest
-	34, // 68: risknet.v1.Registry.RuleSets:input_type -> risknet.v1.RuleSetsRequest
-	39, // 69: risknet.v1.Registry.RuleSource:input_type -> risknet.v1.RuleSourceRequest
-	41, // 70: risknet.v1.Registry.Institutions:input_type -> risknet.v1.InstitutionsRequest
-	45, // 71: risknet.v1.Registry.Policy:input_type -> risknet.v1.PolicyRequest
-	47, // 72: risknet.v1.Registry.Lives:input_type -> risknet.v1.LivesRequest
-	55, // 73: risknet.v1.Registry.Protections:input_type -> risknet.v1.ProtectionsRequest
-	50, // 74: risknet.v1.Registry.InstitutionCodes:input_type -> risknet.v1.InstitutionCodesRequest
-	10, // 75: risknet.v1.Registry.Revocations:input_type -> risknet.v1.RevocationsRequest
-	58, // 76: risknet.v1.Tokens.Keyring:input_type -> risknet.v1.KeyringRequest
-	61, // 77: risknet.v1.Overrides.PutOverride:input_type -> risknet.v1.Override
-	61, // 78: risknet.v1.Overrides.RemoveOverride:input_type -> risknet.v1.Override
-	65, // 79: risknet.v1.Overrides.ListOverrides:input_type -> risknet.v1.OverridesRequest
-	65, // 80: risknet.v1.Overrides.ExportOverrides:input_type -> risknet.v1.OverridesRequest
-	84, // 81: risknet.v1.Overrides.CopyOverrides:input_type -> risknet.v1.ExceptionsRequest
-	63, // 82: risknet.v1.Overrides.PutOverrides:input_type -> risknet.v1.OverrideBatch
-	63, // 83: risknet.v1.Overrides.RemoveOverrides:input_type -> risknet.v1.OverrideBatch
-	67, // 84: risknet.v1.Cluster.NodeStatus:input_type -> risknet.v1.NodeStatusRequest
-	71, // 85: risknet.v1.Cluster.Status:input_type -> risknet.v1.StatusRequest
-	76, // 86: risknet.v1.Cluster.Backup:input_type -> risknet.v1.BackupRequest
-	78, // 87: risknet.v1.Cluster.ConfirmBackup:input_type -> risknet.v1.ConfirmBackupRequest
-	0,  // 88: risknet.v1.Peers.Forward:input_type -> risknet.v1.SubmitRequest
-	74, // 89: risknet.v1.Peers.ReadIndex:input_type -> risknet.v1.ReadIndexRequest
-	80, // 90: risknet.v1.Peers.Witness:input_type -> risknet.v1.WitnessRequest
-	82, // 91: risknet.v1.Peers.Chunk:input_type -> risknet.v1.ChunkRequest
-	88, // 92: risknet.v1.Peers.Cosign:input_type -> risknet.v1.CosignRequest
-	84, // 93: risknet.v1.Peers.Exceptions:input_type -> risknet.v1.ExceptionsRequest
-	85, // 94: risknet.v1.Peers.IdentityChecks:input_type -> risknet.v1.IdentityChecksRequest
-	1,  // 95: risknet.v1.Commands.Submit:output_type -> risknet.v1.Receipt
-	5,  // 96: risknet.v1.Commands.Absent:output_type -> risknet.v1.AbsentResponse
-	8,  // 97: risknet.v1.Registry.Network:output_type -> risknet.v1.NetworkResponse
-	15, // 98: risknet.v1.Registry.Listings:output_type -> risknet.v1.ListingsResponse
-	16, // 99: risknet.v1.Registry.ExportListings:output_type -> risknet.v1.Listing
-	28, // 100: risknet.v1.Registry.FindListings:output_type -> risknet.v1.FindListingsResponse
-	30, // 101: risknet.v1.Registry.ListChanges:output_type -> risknet.v1.ListChangesResponse
-	33, // 102: risknet.v1.Registry.PreviewUndo:output_type -> risknet.v1.PreviewUndoResponse
-	24, // 103: risknet.v1.Registry.CompareReports:output_type -> risknet.v1.CompareReportsResponse
-	35, // 104: risknet.v1.Registry.RuleSets:output_type -> risknet.v1.RuleSetsResponse
-	40, // 105: risknet.v1.Registry.RuleSource:output_type -> risknet.v1.RuleSourceResponse
-	42, // 106: risknet.v1.Registry.Institutions:output_type -> risknet.v1.InstitutionsResponse
-	46, // 107: risknet.v1.Registry.Policy:output_type -> risknet.v1.PolicyResponse
-	48, // 108: risknet.v1.Registry.Lives:output_type -> risknet.v1.LivesResponse
-	56, // 109: risknet.v1.Registry.Protections:output_type -> risknet.v1.ProtectionsResponse
-	51, // 110: risknet.v1.Registry.InstitutionCodes:output_type -> risknet.v1.InstitutionCodesResponse
-	11, // 111: risknet.v1.Registry.Revocations:output_type -> risknet.v1.RevocationsResponse
-	59, // 112: risknet.v1.Tokens.Keyring:output_type -> risknet.v1.KeyringResponse
-	66, // 113: risknet.v1.Overrides.PutOverride:output_type -> risknet.v1.OverridesResponse
-	66, // 114: risknet.v1.Overrides.RemoveOverride:output_type -> risknet.v1.OverridesResponse
-	66, // 115: risknet.v1.Overrides.ListOverrides:output_type -> risknet.v1.OverridesResponse
-	66, // 116: risknet.v1.Overrides.ExportOverrides:output_type -> risknet.v1.OverridesResponse
-	86, // 117: risknet.v1.Overrides.CopyOverrides:output_type -> risknet.v1.ExceptionsPart
-	64, // 118: risknet.v1.Overrides.PutOverrides:output_type -> risknet.v1.OverrideBatchResponse
-	64, // 119: risknet.v1.Overrides.RemoveOverrides:output_type -> risknet.v1.OverrideBatchResponse
-	68, // 120: risknet.v1.Cluster.NodeStatus:output_type -> risknet.v1.NodeStatusResponse
-	72, // 121: risknet.v1.Cluster.Status:output_type -> risknet.v1.StatusResponse
-	77, // 122: risknet.v1.Cluster.Backup:output_type -> risknet.v1.BackupPart
-	79, // 123: risknet.v1.Cluster.ConfirmBackup:output_type -> risknet.v1.ConfirmBackupResponse
-	3,  // 124: risknet.v1.Peers.Forward:output_type -> risknet.v1.ForwardAnswer
-	75, // 125: risknet.v1.Peers.ReadIndex:output_type -> risknet.v1.ReadIndexResponse
-	81, // 126: risknet.v1.Peers.Witness:output_type -> risknet.v1.WitnessResponse
-	83, // 127: risknet.v1.Peers.Chunk:output_type -> risknet.v1.ChunkResponse
-	89, // 128: risknet.v1.Peers.Cosign:output_type -> risknet.v1.CosignResponse
-	86, // 129: risknet.v1.Peers.Exceptions:output_type -> risknet.v1.ExceptionsPart
-	86, // 130: risknet.v1.Peers.IdentityChecks:output_type -> risknet.v1.ExceptionsPart
-	95, // [95:131] is the sub-list for method output_type
-	59, // [59:95] is the sub-list for method input_type
-	59, // [59:59] is the sub-list for extension type_name
-	59, // [59:59] is the sub-list for extension extendee
-	0,  // [0:59] is the sub-list for field type_name
+	96, // 57: risknet.v1.ExceptionsPart.scopes:type_name -> risknet.v1.Scope
+	96, // 58: risknet.v1.ExceptionGroup.scope:type_name -> risknet.v1.Scope
+	92, // 59: risknet.v1.CounterMemory.fills:type_name -> risknet.v1.CounterFills
+	93, // 60: risknet.v1.CounterFills.counters:type_name -> risknet.v1.CounterFill
+	0,  // 61: risknet.v1.Commands.Submit:input_type -> risknet.v1.SubmitRequest
+	4,  // 62: risknet.v1.Commands.Absent:input_type -> risknet.v1.AbsentRequest
+	7,  // 63: risknet.v1.Registry.Network:input_type -> risknet.v1.NetworkRequest
+	13, // 64: risknet.v1.Registry.Listings:input_type -> risknet.v1.ListingsRequest
+	22, // 65: risknet.v1.Registry.ExportListings:input_type -> risknet.v1.ExportListingsRequest
+	27, // 66: risknet.v1.Registry.FindListings:input_type -> risknet.v1.FindListingsRequest
+	29, // 67: risknet.v1.Registry.ListChanges:input_type -> risknet.v1.ListChangesRequest
+	32, // 68: risknet.v1.Registry.PreviewUndo:input_type -> risknet.v1.PreviewUndoRequest
+	23, // 69: risknet.v1.Registry.CompareReports:input_type -> risknet.v1.CompareReportsRequest
+	34, // 70: risknet.v1.Registry.RuleSets:input_type -> risknet.v1.RuleSetsRequest
+	39, // 71: risknet.v1.Registry.RuleSource:input_type -> risknet.v1.RuleSourceRequest
+	41, // 72: risknet.v1.Registry.Institutions:input_type -> risknet.v1.InstitutionsRequest
+	45, // 73: risknet.v1.Registry.Policy:input_type -> risknet.v1.PolicyRequest
+	47, // 74: risknet.v1.Registry.Lives:input_type -> risknet.v1.LivesRequest
+	55, // 75: risknet.v1.Registry.Protections:input_type -> risknet.v1.ProtectionsRequest
+	50, // 76: risknet.v1.Registry.InstitutionCodes:input_type -> risknet.v1.InstitutionCodesRequest
+	10, // 77: risknet.v1.Registry.Revocations:input_type -> risknet.v1.RevocationsRequest
+	58, // 78: risknet.v1.Tokens.Keyring:input_type -> risknet.v1.KeyringRequest
+	61, // 79: risknet.v1.Overrides.PutOverride:input_type -> risknet.v1.Override
+	61, // 80: risknet.v1.Overrides.RemoveOverride:input_type -> risknet.v1.Override
+	65, // 81: risknet.v1.Overrides.ListOverrides:input_type -> risknet.v1.OverridesRequest
+	65, // 82: risknet.v1.Overrides.ExportOverrides:input_type -> risknet.v1.OverridesRequest
+	84, // 83: risknet.v1.Overrides.CopyOverrides:input_type -> risknet.v1.ExceptionsRequest
+	63, // 84: risknet.v1.Overrides.PutOverrides:input_type -> risknet.v1.OverrideBatch
+	63, // 85: risknet.v1.Overrides.RemoveOverrides:input_type -> risknet.v1.OverrideBatch
+	67, // 86: risknet.v1.Cluster.NodeStatus:input_type -> risknet.v1.NodeStatusRequest
+	71, // 87: risknet.v1.Cluster.Status:input_type -> risknet.v1.StatusRequest
+	76, // 88: risknet.v1.Cluster.Backup:input_type -> risknet.v1.BackupRequest
+	78, // 89: risknet.v1.Cluster.ConfirmBackup:input_type -> risknet.v1.ConfirmBackupRequest
+	0,  // 90: risknet.v1.Peers.Forward:input_type -> risknet.v1.SubmitRequest
+	74, // 91: risknet.v1.Peers.ReadIndex:input_type -> risknet.v1.ReadIndexRequest
+	80, // 92: risknet.v1.Peers.Witness:input_type -> risknet.v1.WitnessRequest
+	82, // 93: risknet.v1.Peers.Chunk:input_type -> risknet.v1.ChunkRequest
+	88, // 94: risknet.v1.Peers.Cosign:input_type -> risknet.v1.CosignRequest
+	84, // 95: risknet.v1.Peers.Exceptions:input_type -> risknet.v1.ExceptionsRequest
+	85, // 96: risknet.v1.Peers.IdentityChecks:input_type -> risknet.v1.IdentityChecksRequest
+	1,  // 97: risknet.v1.Commands.Submit:output_type -> risknet.v1.Receipt
+	5,  // 98: risknet.v1.Commands.Absent:output_type -> risknet.v1.AbsentResponse
+	8,  // 99: risknet.v1.Registry.Network:output_type -> risknet.v1.NetworkResponse
+	15, // 100: risknet.v1.Registry.Listings:output_type -> risknet.v1.ListingsResponse
+	16, // 101: risknet.v1.Registry.ExportListings:output_type -> risknet.v1.Listing
+	28, // 102: risknet.v1.Registry.FindListings:output_type -> risknet.v1.FindListingsResponse
+	30, // 103: risknet.v1.Registry.ListChanges:output_type -> risknet.v1.ListChangesResponse
+	33, // 104: risknet.v1.Registry.PreviewUndo:output_type -> risknet.v1.PreviewUndoResponse
+	24, // 105: risknet.v1.Registry.CompareReports:output_type -> risknet.v1.CompareReportsResponse
+	35, // 106: risknet.v1.Registry.RuleSets:output_type -> risknet.v1.RuleSetsResponse
+	40, // 107: risknet.v1.Registry.RuleSource:output_type -> risknet.v1.RuleSourceResponse
+	42, // 108: risknet.v1.Registry.Institutions:output_type -> risknet.v1.InstitutionsResponse
+	46, // 109: risknet.v1.Registry.Policy:output_type -> risknet.v1.PolicyResponse
+	48, // 110: risknet.v1.Registry.Lives:output_type -> risknet.v1.LivesResponse
+	56, // 111: risknet.v1.Registry.Protections:output_type -> risknet.v1.ProtectionsResponse
+	51, // 112: risknet.v1.Registry.InstitutionCodes:output_type -> risknet.v1.InstitutionCodesResponse
+	11, // 113: risknet.v1.Registry.Revocations:output_type -> risknet.v1.RevocationsResponse
+	59, // 114: risknet.v1.Tokens.Keyring:output_type -> risknet.v1.KeyringResponse
+	66, // 115: risknet.v1.Overrides.PutOverride:output_type -> risknet.v1.OverridesResponse
+	66, // 116: risknet.v1.Overrides.RemoveOverride:output_type -> risknet.v1.OverridesResponse
+	66, // 117: risknet.v1.Overrides.ListOverrides:output_type -> risknet.v1.OverridesResponse
+	66, // 118: risknet.v1.Overrides.ExportOverrides:output_type -> risknet.v1.OverridesResponse
+	86, // 119: risknet.v1.Overrides.CopyOverrides:output_type -> risknet.v1.ExceptionsPart
+	64, // 120: risknet.v1.Overrides.PutOverrides:output_type -> risknet.v1.OverrideBatchResponse
+	64, // 121: risknet.v1.Overrides.RemoveOverrides:output_type -> risknet.v1.OverrideBatchResponse
+	68, // 122: risknet.v1.Cluster.NodeStatus:output_type -> risknet.v1.NodeStatusResponse
+	72, // 123: risknet.v1.Cluster.Status:output_type -> risknet.v1.StatusResponse
+	77, // 124: risknet.v1.Cluster.Backup:output_type -> risknet.v1.BackupPart
+	79, // 125: risknet.v1.Cluster.ConfirmBackup:output_type -> risknet.v1.ConfirmBackupResponse
+	3,  // 126: risknet.v1.Peers.Forward:output_type -> risknet.v1.ForwardAnswer
+	75, // 127: risknet.v1.Peers.ReadIndex:output_type -> risknet.v1.ReadIndexResponse
+	81, // 128: risknet.v1.Peers.Witness:output_type -> risknet.v1.WitnessResponse
+	83, // 129: risknet.v1.Peers.Chunk:output_type -> risknet.v1.ChunkResponse
+	89, // 130: risknet.v1.Peers.Cosign:output_type -> risknet.v1.CosignResponse
+	86, // 131: risknet.v1.Peers.Exceptions:output_type -> risknet.v1.ExceptionsPart
+	86, // 132: risknet.v1.Peers.IdentityChecks:output_type -> risknet.v1.ExceptionsPart
+	97, // [97:133] is the sub-list for method output_type
+	61, // [61:97] is the sub-list for method input_type
+	61, // [61:61] is the sub-list for extension type_name
+	61, // [61:61] is the sub-list for extension extendee
+	0,  // [0:61] is the sub-list for field type_name
 }
 
 func init() { file_risknet_v1_network_proto_init() }
@@ -7748,7 +7907,7 @@ func file_risknet_v1_network_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_risknet_v1_network_proto_rawDesc), len(file_risknet_v1_network_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   93,
+			NumMessages:   95,
 			NumExtensions: 0,
 			NumServices:   6,
 		},

@@ -80,8 +80,10 @@ type OwnRulesStatus struct {
 	// Always true in a response to another node of the institution. Without it, a v0.9.0 sibling refuses
 	// named lists and some own rules.
 	SupportsBrakeSettings bool `protobuf:"varint,5,opt,name=supports_brake_settings,json=supportsBrakeSettings,proto3" json:"supports_brake_settings,omitempty"`
-	unknownFields         protoimpl.UnknownFields
-	sizeCache             protoimpl.SizeCache
+	// The own set's counters at the called node. A node that leaves this out cannot compile declared counters.
+	Fills         *CounterFills `protobuf:"bytes,6,opt,name=fills,proto3" json:"fills,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *OwnRulesStatus) Reset() {
@@ -147,6 +149,13 @@ func (x *OwnRulesStatus) GetSupportsBrakeSettings() bool {
 		return x.SupportsBrakeSettings
 	}
 	return false
+}
+
+func (x *OwnRulesStatus) GetFills() *CounterFills {
+	if x != nil {
+		return x.Fills
+	}
+	return nil
 }
 
 // ChangeOwnRulesRequest is signed with a key of the institution, because a payment system has the same
@@ -504,15 +513,16 @@ var File_risknet_v1_ownrules_proto protoreflect.FileDescriptor
 const file_risknet_v1_ownrules_proto_rawDesc = "" +
 	"\n" +
 	"\x19risknet/v1/ownrules.proto\x12\n" +
-	"risknet.v1\x1a\x16risknet/v1/brake.proto\"&\n" +
+	"risknet.v1\x1a\x16risknet/v1/brake.proto\x1a\x18risknet/v1/network.proto\"&\n" +
 	"\x12GetOwnRulesRequest\x12\x10\n" +
-	"\x03set\x18\x01 \x01(\tR\x03set\"\xea\x01\n" +
+	"\x03set\x18\x01 \x01(\tR\x03set\"\x9a\x02\n" +
 	"\x0eOwnRulesStatus\x124\n" +
 	"\ahistory\x18\x01 \x03(\v2\x1a.risknet.v1.OwnPublicationR\ahistory\x12\x16\n" +
 	"\x06source\x18\x02 \x01(\fR\x06source\x12-\n" +
 	"\x05brake\x18\x03 \x01(\v2\x17.risknet.v1.BrakeStatusR\x05brake\x12#\n" +
 	"\rlagging_nodes\x18\x04 \x03(\tR\flaggingNodes\x126\n" +
-	"\x17supports_brake_settings\x18\x05 \x01(\bR\x15supportsBrakeSettings\"[\n" +
+	"\x17supports_brake_settings\x18\x05 \x01(\bR\x15supportsBrakeSettings\x12.\n" +
+	"\x05fills\x18\x06 \x01(\v2\x18.risknet.v1.CounterFillsR\x05fills\"[\n" +
 	"\x15ChangeOwnRulesRequest\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\fR\x04call\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x1c\n" +
@@ -567,19 +577,21 @@ var file_risknet_v1_ownrules_proto_goTypes = []any{
 	(*OwnRulesCall)(nil),          // 3: risknet.v1.OwnRulesCall
 	(*OwnPublication)(nil),        // 4: risknet.v1.OwnPublication
 	(*BrakeStatus)(nil),           // 5: risknet.v1.BrakeStatus
+	(*CounterFills)(nil),          // 6: risknet.v1.CounterFills
 }
 var file_risknet_v1_ownrules_proto_depIdxs = []int32{
 	4, // 0: risknet.v1.OwnRulesStatus.history:type_name -> risknet.v1.OwnPublication
 	5, // 1: risknet.v1.OwnRulesStatus.brake:type_name -> risknet.v1.BrakeStatus
-	0, // 2: risknet.v1.OwnRules.GetOwnRules:input_type -> risknet.v1.GetOwnRulesRequest
-	2, // 3: risknet.v1.OwnRules.ChangeOwnRules:input_type -> risknet.v1.ChangeOwnRulesRequest
-	1, // 4: risknet.v1.OwnRules.GetOwnRules:output_type -> risknet.v1.OwnRulesStatus
-	1, // 5: risknet.v1.OwnRules.ChangeOwnRules:output_type -> risknet.v1.OwnRulesStatus
-	4, // [4:6] is the sub-list for method output_type
-	2, // [2:4] is the sub-list for method input_type
-	2, // [2:2] is the sub-list for extension type_name
-	2, // [2:2] is the sub-list for extension extendee
-	0, // [0:2] is the sub-list for field type_name
+	6, // 2: risknet.v1.OwnRulesStatus.fills:type_name -> risknet.v1.CounterFills
+	0, // 3: risknet.v1.OwnRules.GetOwnRules:input_type -> risknet.v1.GetOwnRulesRequest
+	2, // 4: risknet.v1.OwnRules.ChangeOwnRules:input_type -> risknet.v1.ChangeOwnRulesRequest
+	1, // 5: risknet.v1.OwnRules.GetOwnRules:output_type -> risknet.v1.OwnRulesStatus
+	1, // 6: risknet.v1.OwnRules.ChangeOwnRules:output_type -> risknet.v1.OwnRulesStatus
+	5, // [5:7] is the sub-list for method output_type
+	3, // [3:5] is the sub-list for method input_type
+	3, // [3:3] is the sub-list for extension type_name
+	3, // [3:3] is the sub-list for extension extendee
+	0, // [0:3] is the sub-list for field type_name
 }
 
 func init() { file_risknet_v1_ownrules_proto_init() }
@@ -588,6 +600,7 @@ func file_risknet_v1_ownrules_proto_init() {
 		return
 	}
 	file_risknet_v1_brake_proto_init()
+	file_risknet_v1_network_proto_init()
 	file_risknet_v1_ownrules_proto_msgTypes[3].OneofWrappers = []any{
 		(*OwnRulesCall_Source)(nil),
 		(*OwnRulesCall_RollBackTo)(nil),

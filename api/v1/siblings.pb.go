@@ -23,6 +23,236 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+type ListCountersRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListCountersRequest) Reset() {
+	*x = ListCountersRequest{}
+	mi := &file_risknet_v1_siblings_proto_msgTypes[0]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListCountersRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListCountersRequest) ProtoMessage() {}
+
+func (x *ListCountersRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_risknet_v1_siblings_proto_msgTypes[0]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListCountersRequest.ProtoReflect.Descriptor instead.
+func (*ListCountersRequest) Descriptor() ([]byte, []int) {
+	return file_risknet_v1_siblings_proto_rawDescGZIP(), []int{0}
+}
+
+type ListCountersResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Counters      []*SiblingCounter      `protobuf:"bytes,1,rep,name=counters,proto3" json:"counters,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListCountersResponse) Reset() {
+	*x = ListCountersResponse{}
+	mi := &file_risknet_v1_siblings_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListCountersResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListCountersResponse) ProtoMessage() {}
+
+func (x *ListCountersResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_risknet_v1_siblings_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListCountersResponse.ProtoReflect.Descriptor instead.
+func (*ListCountersResponse) Descriptor() ([]byte, []int) {
+	return file_risknet_v1_siblings_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *ListCountersResponse) GetCounters() []*SiblingCounter {
+	if x != nil {
+		return x.Counters
+	}
+	return nil
+}
+
+type SiblingCounter struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Id    uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
+	// Since when the node counts its checks, in Unix milliseconds.
+	CountingSinceMs int64 `protobuf:"varint,2,opt,name=counting_since_ms,json=countingSinceMs,proto3" json:"counting_since_ms,omitempty"`
+	Filled          bool  `protobuf:"varint,3,opt,name=filled,proto3" json:"filled,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
+}
+
+func (x *SiblingCounter) Reset() {
+	*x = SiblingCounter{}
+	mi := &file_risknet_v1_siblings_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SiblingCounter) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SiblingCounter) ProtoMessage() {}
+
+func (x *SiblingCounter) ProtoReflect() protoreflect.Message {
+	mi := &file_risknet_v1_siblings_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SiblingCounter.ProtoReflect.Descriptor instead.
+func (*SiblingCounter) Descriptor() ([]byte, []int) {
+	return file_risknet_v1_siblings_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *SiblingCounter) GetId() uint64 {
+	if x != nil {
+		return x.Id
+	}
+	return 0
+}
+
+func (x *SiblingCounter) GetCountingSinceMs() int64 {
+	if x != nil {
+		return x.CountingSinceMs
+	}
+	return 0
+}
+
+func (x *SiblingCounter) GetFilled() bool {
+	if x != nil {
+		return x.Filled
+	}
+	return false
+}
+
+type CopyCounterRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CopyCounterRequest) Reset() {
+	*x = CopyCounterRequest{}
+	mi := &file_risknet_v1_siblings_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CopyCounterRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CopyCounterRequest) ProtoMessage() {}
+
+func (x *CopyCounterRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_risknet_v1_siblings_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CopyCounterRequest.ProtoReflect.Descriptor instead.
+func (*CopyCounterRequest) Descriptor() ([]byte, []int) {
+	return file_risknet_v1_siblings_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *CopyCounterRequest) GetId() uint64 {
+	if x != nil {
+		return x.Id
+	}
+	return 0
+}
+
+type CopyCounterResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The next part of the counter's file.
+	Data          []byte `protobuf:"bytes,1,opt,name=data,proto3" json:"data,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CopyCounterResponse) Reset() {
+	*x = CopyCounterResponse{}
+	mi := &file_risknet_v1_siblings_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CopyCounterResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CopyCounterResponse) ProtoMessage() {}
+
+func (x *CopyCounterResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_risknet_v1_siblings_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CopyCounterResponse.ProtoReflect.Descriptor instead.
+func (*CopyCounterResponse) Descriptor() ([]byte, []int) {
+	return file_risknet_v1_siblings_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *CopyCounterResponse) GetData() []byte {
+	if x != nil {
+		return x.Data
+	}
+	return nil
+}
+
 type AwaitCopyRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -31,7 +261,7 @@ type AwaitCopyRequest struct {
 
 func (x *AwaitCopyRequest) Reset() {
 	*x = AwaitCopyRequest{}
-	mi := &file_risknet_v1_siblings_proto_msgTypes[0]
+	mi := &file_risknet_v1_siblings_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -43,7 +273,7 @@ func (x *AwaitCopyRequest) String() string {
 func (*AwaitCopyRequest) ProtoMessage() {}
 
 func (x *AwaitCopyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_siblings_proto_msgTypes[0]
+	mi := &file_risknet_v1_siblings_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -56,7 +286,7 @@ func (x *AwaitCopyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitCopyRequest.ProtoReflect.Descriptor instead.
 func (*AwaitCopyRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_siblings_proto_rawDescGZIP(), []int{0}
+	return file_risknet_v1_siblings_proto_rawDescGZIP(), []int{5}
 }
 
 type AwaitCopyResponse struct {
@@ -69,7 +299,7 @@ type AwaitCopyResponse struct {
 
 func (x *AwaitCopyResponse) Reset() {
 	*x = AwaitCopyResponse{}
-	mi := &file_risknet_v1_siblings_proto_msgTypes[1]
+	mi := &file_risknet_v1_siblings_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -81,7 +311,7 @@ func (x *AwaitCopyResponse) String() string {
 func (*AwaitCopyResponse) ProtoMessage() {}
 
 func (x *AwaitCopyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_siblings_proto_msgTypes[1]
+	mi := &file_risknet_v1_siblings_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -94,7 +324,7 @@ func (x *AwaitCopyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitCopyResponse.ProtoReflect.Descriptor instead.
 func (*AwaitCopyResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_siblings_proto_rawDescGZIP(), []int{1}
+	return file_risknet_v1_siblings_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *AwaitCopyResponse) GetUnconfirmed() bool {
@@ -114,7 +344,7 @@ type CopyNowRequest struct {
 
 func (x *CopyNowRequest) Reset() {
 	*x = CopyNowRequest{}
-	mi := &file_risknet_v1_siblings_proto_msgTypes[2]
+	mi := &file_risknet_v1_siblings_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -126,7 +356,7 @@ func (x *CopyNowRequest) String() string {
 func (*CopyNowRequest) ProtoMessage() {}
 
 func (x *CopyNowRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_siblings_proto_msgTypes[2]
+	mi := &file_risknet_v1_siblings_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -139,7 +369,7 @@ func (x *CopyNowRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopyNowRequest.ProtoReflect.Descriptor instead.
 func (*CopyNowRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_siblings_proto_rawDescGZIP(), []int{2}
+	return file_risknet_v1_siblings_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *CopyNowRequest) GetNode() string {
@@ -157,7 +387,7 @@ type CopyNowResponse struct {
 
 func (x *CopyNowResponse) Reset() {
 	*x = CopyNowResponse{}
-	mi := &file_risknet_v1_siblings_proto_msgTypes[3]
+	mi := &file_risknet_v1_siblings_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -169,7 +399,7 @@ func (x *CopyNowResponse) String() string {
 func (*CopyNowResponse) ProtoMessage() {}
 
 func (x *CopyNowResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_siblings_proto_msgTypes[3]
+	mi := &file_risknet_v1_siblings_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -182,7 +412,7 @@ func (x *CopyNowResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopyNowResponse.ProtoReflect.Descriptor instead.
 func (*CopyNowResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_siblings_proto_rawDescGZIP(), []int{3}
+	return file_risknet_v1_siblings_proto_rawDescGZIP(), []int{8}
 }
 
 type FollowPaymentsRequest struct {
@@ -198,7 +428,7 @@ type FollowPaymentsRequest struct {
 
 func (x *FollowPaymentsRequest) Reset() {
 	*x = FollowPaymentsRequest{}
-	mi := &file_risknet_v1_siblings_proto_msgTypes[4]
+	mi := &file_risknet_v1_siblings_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -210,7 +440,7 @@ func (x *FollowPaymentsRequest) String() string {
 func (*FollowPaymentsRequest) ProtoMessage() {}
 
 func (x *FollowPaymentsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_siblings_proto_msgTypes[4]
+	mi := &file_risknet_v1_siblings_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -223,7 +453,7 @@ func (x *FollowPaymentsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowPaymentsRequest.ProtoReflect.Descriptor instead.
 func (*FollowPaymentsRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_siblings_proto_rawDescGZIP(), []int{4}
+	return file_risknet_v1_siblings_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *FollowPaymentsRequest) GetFeed() uint64 {
@@ -260,14 +490,16 @@ type FollowPaymentsResponse struct {
 	// More parts of the copy follow.
 	Copying bool `protobuf:"varint,5,opt,name=copying,proto3" json:"copying,omitempty"`
 	// The time of the called node, in Unix milliseconds.
-	AtMs          int64 `protobuf:"varint,6,opt,name=at_ms,json=atMs,proto3" json:"at_ms,omitempty"`
+	AtMs int64 `protobuf:"varint,6,opt,name=at_ms,json=atMs,proto3" json:"at_ms,omitempty"`
+	// The called node started without counters, and still lacks those of another sibling.
+	Incomplete    bool `protobuf:"varint,7,opt,name=incomplete,proto3" json:"incomplete,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *FollowPaymentsResponse) Reset() {
 	*x = FollowPaymentsResponse{}
-	mi := &file_risknet_v1_siblings_proto_msgTypes[5]
+	mi := &file_risknet_v1_siblings_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -279,7 +511,7 @@ func (x *FollowPaymentsResponse) String() string {
 func (*FollowPaymentsResponse) ProtoMessage() {}
 
 func (x *FollowPaymentsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_siblings_proto_msgTypes[5]
+	mi := &file_risknet_v1_siblings_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -292,7 +524,7 @@ func (x *FollowPaymentsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowPaymentsResponse.ProtoReflect.Descriptor instead.
 func (*FollowPaymentsResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_siblings_proto_rawDescGZIP(), []int{5}
+	return file_risknet_v1_siblings_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *FollowPaymentsResponse) GetFeed() uint64 {
@@ -337,12 +569,30 @@ func (x *FollowPaymentsResponse) GetAtMs() int64 {
 	return 0
 }
 
+func (x *FollowPaymentsResponse) GetIncomplete() bool {
+	if x != nil {
+		return x.Incomplete
+	}
+	return false
+}
+
 var File_risknet_v1_siblings_proto protoreflect.FileDescriptor
 
 const file_risknet_v1_siblings_proto_rawDesc = "" +
 	"\n" +
 	"\x19risknet/v1/siblings.proto\x12\n" +
-	"risknet.v1\"\x12\n" +
+	"risknet.v1\"\x15\n" +
+	"\x13ListCountersRequest\"N\n" +
+	"\x14ListCountersResponse\x126\n" +
+	"\bcounters\x18\x01 \x03(\v2\x1a.risknet.v1.SiblingCounterR\bcounters\"d\n" +
+	"\x0eSiblingCounter\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\x04R\x02id\x12*\n" +
+	"\x11counting_since_ms\x18\x02 \x01(\x03R\x0fcountingSinceMs\x12\x16\n" +
+	"\x06filled\x18\x03 \x01(\bR\x06filled\"$\n" +
+	"\x12CopyCounterRequest\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\x04R\x02id\")\n" +
+	"\x13CopyCounterResponse\x12\x12\n" +
+	"\x04data\x18\x01 \x01(\fR\x04data\"\x12\n" +
 	"\x10AwaitCopyRequest\"5\n" +
 	"\x11AwaitCopyResponse\x12 \n" +
 	"\vunconfirmed\x18\x01 \x01(\bR\vunconfirmed\"$\n" +
@@ -352,18 +602,23 @@ const file_risknet_v1_siblings_proto_rawDesc = "" +
 	"\x15FollowPaymentsRequest\x12\x12\n" +
 	"\x04feed\x18\x01 \x01(\x06R\x04feed\x12\x1a\n" +
 	"\bposition\x18\x02 \x01(\x04R\bposition\x12%\n" +
-	"\x0eaccepts_bounds\x18\x03 \x01(\bR\racceptsBounds\"\xad\x01\n" +
+	"\x0eaccepts_bounds\x18\x03 \x01(\bR\racceptsBounds\"\xcd\x01\n" +
 	"\x16FollowPaymentsResponse\x12\x12\n" +
 	"\x04feed\x18\x01 \x01(\x06R\x04feed\x12\x1a\n" +
 	"\bposition\x18\x02 \x01(\x04R\bposition\x12\x1a\n" +
 	"\bpayments\x18\x03 \x01(\fR\bpayments\x12\x18\n" +
 	"\aportion\x18\x04 \x01(\fR\aportion\x12\x18\n" +
 	"\acopying\x18\x05 \x01(\bR\acopying\x12\x13\n" +
-	"\x05at_ms\x18\x06 \x01(\x03R\x04atMs2\xf3\x01\n" +
+	"\x05at_ms\x18\x06 \x01(\x03R\x04atMs\x12\x1e\n" +
+	"\n" +
+	"incomplete\x18\a \x01(\bR\n" +
+	"incomplete2\x98\x03\n" +
 	"\bSiblings\x12H\n" +
 	"\tAwaitCopy\x12\x1c.risknet.v1.AwaitCopyRequest\x1a\x1d.risknet.v1.AwaitCopyResponse\x12B\n" +
 	"\aCopyNow\x12\x1a.risknet.v1.CopyNowRequest\x1a\x1b.risknet.v1.CopyNowResponse\x12Y\n" +
-	"\x0eFollowPayments\x12!.risknet.v1.FollowPaymentsRequest\x1a\".risknet.v1.FollowPaymentsResponse0\x01B)Z'github.com/risknet/risknet/api/v1;apiv1b\x06proto3"
+	"\x0eFollowPayments\x12!.risknet.v1.FollowPaymentsRequest\x1a\".risknet.v1.FollowPaymentsResponse0\x01\x12Q\n" +
+	"\fListCounters\x12\x1f.risknet.v1.ListCountersRequest\x1a .risknet.v1.ListCountersResponse\x12P\n" +
+	"\vCopyCounter\x12\x1e.risknet.v1.CopyCounterRequest\x1a\x1f.risknet.v1.CopyCounterResponse0\x01B)Z'github.com/risknet/risknet/api/v1;apiv1b\x06proto3"
 
 var (
 	file_risknet_v1_siblings_proto_rawDescOnce sync.Once
@@ -377,27 +632,37 @@ func file_risknet_v1_siblings_proto_rawDescGZIP() []byte {
 	return file_risknet_v1_siblings_proto_rawDescData
 }
 
-var file_risknet_v1_siblings_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
+var file_risknet_v1_siblings_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
 var file_risknet_v1_siblings_proto_goTypes = []any{
-	(*AwaitCopyRequest)(nil),       // 0: risknet.v1.AwaitCopyRequest
-	(*AwaitCopyResponse)(nil),      // 1: risknet.v1.AwaitCopyResponse
-	(*CopyNowRequest)(nil),         // 2: risknet.v1.CopyNowRequest
-	(*CopyNowResponse)(nil),        // 3: risknet.v1.CopyNowResponse
-	(*FollowPaymentsRequest)(nil),  // 4: risknet.v1.FollowPaymentsRequest
-	(*FollowPaymentsResponse)(nil), // 5: risknet.v1.FollowPaymentsResponse
+	(*ListCountersRequest)(nil),    // 0: risknet.v1.ListCountersRequest
+	(*ListCountersResponse)(nil),   // 1: risknet.v1.ListCountersResponse
+	(*SiblingCounter)(nil),         // 2: risknet.v1.SiblingCounter
+	(*CopyCounterRequest)(nil),     // 3: risknet.v1.CopyCounterRequest
+	(*CopyCounterResponse)(nil),    // 4: risknet.v1.CopyCounterResponse
+	(*AwaitCopyRequest)(nil),       // 5: risknet.v1.AwaitCopyRequest
+	(*AwaitCopyResponse)(nil),      // 6: risknet.v1.AwaitCopyResponse
+	(*CopyNowRequest)(nil),         // 7: risknet.v1.CopyNowRequest
+	(*CopyNowResponse)(nil),        // 8: risknet.v1.CopyNowResponse
+	(*FollowPaymentsRequest)(nil),  // 9: risknet.v1.FollowPaymentsRequest
+	(*FollowPaymentsResponse)(nil), // 10: risknet.v1.FollowPaymentsResponse
 }
 var file_risknet_v1_siblings_proto_depIdxs = []int32{
-	0, // 0: risknet.v1.Siblings.AwaitCopy:input_type -> risknet.v1.AwaitCopyRequest
-	2, // 1: risknet.v1.Siblings.CopyNow:input_type -> risknet.v1.CopyNowRequest
-	4, // 2: risknet.v1.Siblings.FollowPayments:input_type -> risknet.v1.FollowPaymentsRequest
-	1, // 3: risknet.v1.Siblings.AwaitCopy:output_type -> risknet.v1.AwaitCopyResponse
-	3, // 4: risknet.v1.Siblings.CopyNow:output_type -> risknet.v1.CopyNowResponse
-	5, // 5: risknet.v1.Siblings.FollowPayments:output_type -> risknet.v1.FollowPaymentsResponse
-	3, // [3:6] is the sub-list for method output_type
-	0, // [0:3] is the sub-list for method input_type
-	0, // [0:0] is the sub-list for extension type_name
-	0, // [0:0] is the sub-list for extension extendee
-	0, // [0:0] is the sub-list for field type_name
+	2,  // 0: risknet.v1.ListCountersResponse.counters:type_name -> risknet.v1.SiblingCounter
+	5,  // 1: risknet.v1.Siblings.AwaitCopy:input_type -> risknet.v1.AwaitCopyRequest
+	7,  // 2: risknet.v1.Siblings.CopyNow:input_type -> risknet.v1.CopyNowRequest
+	9,  // 3: risknet.v1.Siblings.FollowPayments:input_type -> risknet.v1.FollowPaymentsRequest
+	0,  // 4: risknet.v1.Siblings.ListCounters:input_type -> risknet.v1.ListCountersRequest
+	3,  // 5: risknet.v1.Siblings.CopyCounter:input_type -> risknet.v1.CopyCounterRequest
+	6,  // 6: risknet.v1.Siblings.AwaitCopy:output_type -> risknet.v1.AwaitCopyResponse
+	8,  // 7: risknet.v1.Siblings.CopyNow:output_type -> risknet.v1.CopyNowResponse
+	10, // 8: risknet.v1.Siblings.FollowPayments:output_type -> risknet.v1.FollowPaymentsResponse
+	1,  // 9: risknet.v1.Siblings.ListCounters:output_type -> risknet.v1.ListCountersResponse
+	4,  // 10: risknet.v1.Siblings.CopyCounter:output_type -> risknet.v1.CopyCounterResponse
+	6,  // [6:11] is the sub-list for method output_type
+	1,  // [1:6] is the sub-list for method input_type
+	1,  // [1:1] is the sub-list for extension type_name
+	1,  // [1:1] is the sub-list for extension extendee
+	0,  // [0:1] is the sub-list for field type_name
 }
 
 func init() { file_risknet_v1_siblings_proto_init() }
@@ -411,7 +676,7 @@ func file_risknet_v1_siblings_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_risknet_v1_siblings_proto_rawDesc), len(file_risknet_v1_siblings_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   6,
+			NumMessages:   11,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -24,6 +24,8 @@ const (
 	Siblings_AwaitCopy_FullMethodName      = "/risknet.v1.Siblings/AwaitCopy"
 	Siblings_CopyNow_FullMethodName        = "/risknet.v1.Siblings/CopyNow"
 	Siblings_FollowPayments_FullMethodName = "/risknet.v1.Siblings/FollowPayments"
+	Siblings_ListCounters_FullMethodName   = "/risknet.v1.Siblings/ListCounters"
+	Siblings_CopyCounter_FullMethodName    = "/risknet.v1.Siblings/CopyCounter"
 )
 
 // SiblingsClient is the client API for Siblings service.
@@ -40,6 +42,10 @@ type SiblingsClient interface {
 	// FollowPayments sends the payments that the called node counts, for as long as the call lasts.
 	// If the caller cannot continue from its position, a copy of the counters is sent as well.
 	FollowPayments(ctx context.Context, in *FollowPaymentsRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[FollowPaymentsResponse], error)
+	// ListCounters returns the declared counters whose payments FollowPayments sends.
+	ListCounters(ctx context.Context, in *ListCountersRequest, opts ...grpc.CallOption) (*ListCountersResponse, error)
+	// CopyCounter sends a filled declared counter.
+	CopyCounter(ctx context.Context, in *CopyCounterRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[CopyCounterResponse], error)
 }
 
 type siblingsClient struct {
@@ -89,6 +95,35 @@ func (c *siblingsClient) FollowPayments(ctx context.Context, in *FollowPaymentsR
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type Siblings_FollowPaymentsClient = grpc.ServerStreamingClient[FollowPaymentsResponse]
 
+func (c *siblingsClient) ListCounters(ctx context.Context, in *ListCountersRequest, opts ...grpc.CallOption) (*ListCountersResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ListCountersResponse)
+	err := c.cc.Invoke(ctx, Siblings_ListCounters_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *siblingsClient) CopyCounter(ctx context.Context, in *CopyCounterRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[CopyCounterResponse], error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	stream, err := c.cc.NewStream(ctx, &Siblings_ServiceDesc.Streams[1], Siblings_CopyCounter_FullMethodName, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	x := &grpc.GenericClientStream[CopyCounterRequest, CopyCounterResponse]{ClientStream: stream}
+	if err := x.ClientStream.SendMsg(in); err != nil {
+		return nil, err
+	}
+	if err := x.ClientStream.CloseSend(); err != nil {
+		return nil, err
+	}
+	return x, nil
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type Siblings_CopyCounterClient = grpc.ServerStreamingClient[CopyCounterResponse]
+
 // SiblingsServer is the server API for Siblings service.
 // All implementations must embed UnimplementedSiblingsServer
 // for forward compatibility.
@@ -103,6 +138,10 @@ type SiblingsServer interface {
 	// FollowPayments sends the payments that the called node counts, for as long as the call lasts.
 	// If the caller cannot continue from its position, a copy of the counters is sent as well.
 	FollowPayments(*FollowPaymentsRequest, grpc.ServerStreamingServer[FollowPaymentsResponse]) error
+	// ListCounters returns the declared counters whose payments FollowPayments sends.
+	ListCounters(context.Context, *ListCountersRequest) (*ListCountersResponse, error)
+	// CopyCounter sends a filled declared counter.
+	CopyCounter(*CopyCounterRequest, grpc.ServerStreamingServer[CopyCounterResponse]) error
 	mustEmbedUnimplementedSiblingsServer()
 }
 
@@ -121,6 +160,12 @@ func (UnimplementedSiblingsServer) CopyNow(context.Context, *CopyNowRequest) (*C
 }
 func (UnimplementedSiblingsServer) FollowPayments(*FollowPaymentsRequest, grpc.ServerStreamingServer[FollowPaymentsResponse]) error {
 	return status.Error(codes.Unimplemented, "method FollowPayments not implemented")
+}
+func (UnimplementedSiblingsServer) ListCounters(context.Context, *ListCountersRequest) (*ListCountersResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method ListCounters not implemented")
+}
+func (UnimplementedSiblingsServer) CopyCounter(*CopyCounterRequest, grpc.ServerStreamingServer[CopyCounterResponse]) error {
+	return status.Error(codes.Unimplemented, "method CopyCounter not implemented")
 }
 func (UnimplementedSiblingsServer) mustEmbedUnimplementedSiblingsServer() {}
 func (UnimplementedSiblingsServer) testEmbeddedByValue()                  {}
@@ -190,6 +235,35 @@ func _Siblings_FollowPayments_Handler(srv interface{}, stream grpc.ServerStream)
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type Siblings_FollowPaymentsServer = grpc.ServerStreamingServer[FollowPaymentsResponse]
 
+func _Siblings_ListCounters_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ListCountersRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(SiblingsServer).ListCounters(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Siblings_ListCounters_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(SiblingsServer).ListCounters(ctx, req.(*ListCountersRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Siblings_CopyCounter_Handler(srv interface{}, stream grpc.ServerStream) error {
+	m := new(CopyCounterRequest)
+	if err := stream.RecvMsg(m); err != nil {
+		return err
+	}
+	return srv.(SiblingsServer).CopyCounter(m, &grpc.GenericServerStream[CopyCounterRequest, CopyCounterResponse]{ServerStream: stream})
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type Siblings_CopyCounterServer = grpc.ServerStreamingServer[CopyCounterResponse]
+
 // Siblings_ServiceDesc is the grpc.ServiceDesc for Siblings service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -205,11 +279,20 @@ var Siblings_ServiceDesc = grpc.ServiceDesc{
 			MethodName: "CopyNow",
 			Handler:    _Siblings_CopyNow_Handler,
 		},
+		{
+			MethodName: "ListCounters",
+			Handler:    _Siblings_ListCounters_Handler,
+		},
 	},
 	Streams: []grpc.StreamDesc{
 		{
 			StreamName:    "FollowPayments",
 			Handler:       _Siblings_FollowPayments_Handler,
+			ServerStreams: true,
+		},
+		{
+			StreamName:    "CopyCounter",
+			Handler:       _Siblings_CopyCounter_Handler,
 			ServerStreams: true,
 		},
 	},

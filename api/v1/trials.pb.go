@@ -516,7 +516,9 @@ type Reach struct {
 	// decisions were not read), "memory" or "key" (the token key was replaced).
 	CounterGaps []string `protobuf:"bytes,13,rep,name=counter_gaps,json=counterGaps,proto3" json:"counter_gaps,omitempty"`
 	// The trial ran out of time or memory at to_ms, which is earlier than requested.
-	EndedEarly    bool `protobuf:"varint,14,opt,name=ended_early,json=endedEarly,proto3" json:"ended_early,omitempty"`
+	EndedEarly bool `protobuf:"varint,14,opt,name=ended_early,json=endedEarly,proto3" json:"ended_early,omitempty"`
+	// How many of the institutions that have answered lack the memory for the set's declared counters.
+	WithoutMemory uint32 `protobuf:"varint,15,opt,name=without_memory,json=withoutMemory,proto3" json:"without_memory,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -649,6 +651,13 @@ func (x *Reach) GetEndedEarly() bool {
 	return false
 }
 
+func (x *Reach) GetWithoutMemory() uint32 {
+	if x != nil {
+		return x.WithoutMemory
+	}
+	return 0
+}
+
 type Missing struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
@@ -735,8 +744,10 @@ type TrialResult struct {
 	Unknown *Count `protobuf:"bytes,9,opt,name=unknown,proto3" json:"unknown,omitempty"`
 	// Only of an own set: payments that are in no count, because a fact that a rule reads was not declared then.
 	BeforeFacts uint64 `protobuf:"varint,10,opt,name=before_facts,json=beforeFacts,proto3" json:"before_facts,omitempty"`
-	// Only of an own set: the rules that stop more payments on activation than in stopped.
-	ColdStarts    []*ColdStart `protobuf:"bytes,11,rep,name=cold_starts,json=coldStarts,proto3" json:"cold_starts,omitempty"`
+	// Never of other institutions: the memory that each declared counter will need at one node.
+	Counters []*CounterEstimate `protobuf:"bytes,12,rep,name=counters,proto3" json:"counters,omitempty"`
+	// The memory that a node has for these counters, beside those of its other rule set.
+	CounterRoom   int64 `protobuf:"varint,13,opt,name=counter_room,json=counterRoom,proto3" json:"counter_room,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -841,41 +852,42 @@ func (x *TrialResult) GetBeforeFacts() uint64 {
 	return 0
 }
 
-func (x *TrialResult) GetColdStarts() []*ColdStart {
+func (x *TrialResult) GetCounters() []*CounterEstimate {
 	if x != nil {
-		return x.ColdStarts
+		return x.Counters
 	}
 	return nil
 }
 
-// ColdStart is a rule whose counters the nodes have not kept for a whole window. A trial rebuilds such
-// counters, but on the nodes they start from zero.
-type ColdStart struct {
-	state protoimpl.MessageState `protogen:"open.v1"`
-	Rule  string                 `protobuf:"bytes,1,opt,name=rule,proto3" json:"rule,omitempty"`
-	// Such as payee.count_30d.
-	Counters []string `protobuf:"bytes,2,rep,name=counters,proto3" json:"counters,omitempty"`
-	// The payments that the rule may stop until these counters are full.
-	Payments         uint64 `protobuf:"varint,3,opt,name=payments,proto3" json:"payments,omitempty"`
-	WithFullCounters *Count `protobuf:"bytes,4,opt,name=with_full_counters,json=withFullCounters,proto3" json:"with_full_counters,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+func (x *TrialResult) GetCounterRoom() int64 {
+	if x != nil {
+		return x.CounterRoom
+	}
+	return 0
 }
 
-func (x *ColdStart) Reset() {
-	*x = ColdStart{}
+type CounterEstimate struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Bytes         int64                  `protobuf:"varint,2,opt,name=bytes,proto3" json:"bytes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CounterEstimate) Reset() {
+	*x = CounterEstimate{}
 	mi := &file_risknet_v1_trials_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ColdStart) String() string {
+func (x *CounterEstimate) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ColdStart) ProtoMessage() {}
+func (*CounterEstimate) ProtoMessage() {}
 
-func (x *ColdStart) ProtoReflect() protoreflect.Message {
+func (x *CounterEstimate) ProtoReflect() protoreflect.Message {
 	mi := &file_risknet_v1_trials_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -887,37 +899,23 @@ func (x *ColdStart) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ColdStart.ProtoReflect.Descriptor instead.
-func (*ColdStart) Descriptor() ([]byte, []int) {
+// Deprecated: Use CounterEstimate.ProtoReflect.Descriptor instead.
+func (*CounterEstimate) Descriptor() ([]byte, []int) {
 	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{8}
 }
 
-func (x *ColdStart) GetRule() string {
+func (x *CounterEstimate) GetName() string {
 	if x != nil {
-		return x.Rule
+		return x.Name
 	}
 	return ""
 }
 
-func (x *ColdStart) GetCounters() []string {
+func (x *CounterEstimate) GetBytes() int64 {
 	if x != nil {
-		return x.Counters
-	}
-	return nil
-}
-
-func (x *ColdStart) GetPayments() uint64 {
-	if x != nil {
-		return x.Payments
+		return x.Bytes
 	}
 	return 0
-}
-
-func (x *ColdStart) GetWithFullCounters() *Count {
-	if x != nil {
-		return x.WithFullCounters
-	}
-	return nil
 }
 
 type TrialExample struct {
@@ -2231,7 +2229,7 @@ const file_risknet_v1_trials_proto_rawDesc = "" +
 	"\aby_rule\x18\x03 \x03(\v2\x11.risknet.v1.TallyR\x06byRule\x120\n" +
 	"\n" +
 	"by_channel\x18\x04 \x03(\v2\x11.risknet.v1.TallyR\tbyChannel\x12.\n" +
-	"\tby_amount\x18\x05 \x03(\v2\x11.risknet.v1.TallyR\bbyAmount\"\xc9\x03\n" +
+	"\tby_amount\x18\x05 \x03(\v2\x11.risknet.v1.TallyR\bbyAmount\"\xf0\x03\n" +
 	"\x05Reach\x12\x17\n" +
 	"\afrom_ms\x18\x01 \x01(\x03R\x06fromMs\x12\x13\n" +
 	"\x05to_ms\x18\x02 \x01(\x03R\x04toMs\x12-\n" +
@@ -2248,11 +2246,12 @@ const file_risknet_v1_trials_proto_rawDesc = "" +
 	"\x06merged\x18\f \x01(\bR\x06merged\x12!\n" +
 	"\fcounter_gaps\x18\r \x03(\tR\vcounterGaps\x12\x1f\n" +
 	"\vended_early\x18\x0e \x01(\bR\n" +
-	"endedEarly\"F\n" +
+	"endedEarly\x12%\n" +
+	"\x0ewithout_memory\x18\x0f \x01(\rR\rwithoutMemory\"F\n" +
 	"\aMissing\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x10\n" +
 	"\x03why\x18\x02 \x01(\tR\x03why\x12\x15\n" +
-	"\x06why_zh\x18\x03 \x01(\tR\x05whyZh\"\xd6\x03\n" +
+	"\x06why_zh\x18\x03 \x01(\tR\x05whyZh\"\x80\x04\n" +
 	"\vTrialResult\x12'\n" +
 	"\x05reach\x18\x01 \x01(\v2\x11.risknet.v1.ReachR\x05reach\x12+\n" +
 	"\apassing\x18\x02 \x01(\v2\x11.risknet.v1.CountR\apassing\x12,\n" +
@@ -2264,14 +2263,12 @@ const file_risknet_v1_trials_proto_rawDesc = "" +
 	"\x04hash\x18\b \x01(\fR\x04hash\x12+\n" +
 	"\aunknown\x18\t \x01(\v2\x11.risknet.v1.CountR\aunknown\x12!\n" +
 	"\fbefore_facts\x18\n" +
-	" \x01(\x04R\vbeforeFacts\x126\n" +
-	"\vcold_starts\x18\v \x03(\v2\x15.risknet.v1.ColdStartR\n" +
-	"coldStarts\"\x98\x01\n" +
-	"\tColdStart\x12\x12\n" +
-	"\x04rule\x18\x01 \x01(\tR\x04rule\x12\x1a\n" +
-	"\bcounters\x18\x02 \x03(\tR\bcounters\x12\x1a\n" +
-	"\bpayments\x18\x03 \x01(\x04R\bpayments\x12?\n" +
-	"\x12with_full_counters\x18\x04 \x01(\v2\x11.risknet.v1.CountR\x10withFullCounters\"\xe7\x01\n" +
+	" \x01(\x04R\vbeforeFacts\x127\n" +
+	"\bcounters\x18\f \x03(\v2\x1b.risknet.v1.CounterEstimateR\bcounters\x12!\n" +
+	"\fcounter_room\x18\r \x01(\x03R\vcounterRoomJ\x04\b\v\x10\f\";\n" +
+	"\x0fCounterEstimate\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
+	"\x05bytes\x18\x02 \x01(\x03R\x05bytes\"\xe7\x01\n" +
 	"\fTrialExample\x12\x1f\n" +
 	"\vdecision_id\x18\x01 \x01(\tR\n" +
 	"decisionId\x12%\n" +
@@ -2403,7 +2400,7 @@ var file_risknet_v1_trials_proto_goTypes = []any{
 	(*Reach)(nil),                 // 5: risknet.v1.Reach
 	(*Missing)(nil),               // 6: risknet.v1.Missing
 	(*TrialResult)(nil),           // 7: risknet.v1.TrialResult
-	(*ColdStart)(nil),             // 8: risknet.v1.ColdStart
+	(*CounterEstimate)(nil),       // 8: risknet.v1.CounterEstimate
 	(*TrialExample)(nil),          // 9: risknet.v1.TrialExample
 	(*HitsResult)(nil),            // 10: risknet.v1.HitsResult
 	(*RuleHits)(nil),              // 11: risknet.v1.RuleHits
@@ -2444,51 +2441,50 @@ var file_risknet_v1_trials_proto_depIdxs = []int32{
 	3,  // 17: risknet.v1.TrialResult.blind:type_name -> risknet.v1.Tally
 	9,  // 18: risknet.v1.TrialResult.examples:type_name -> risknet.v1.TrialExample
 	2,  // 19: risknet.v1.TrialResult.unknown:type_name -> risknet.v1.Count
-	8,  // 20: risknet.v1.TrialResult.cold_starts:type_name -> risknet.v1.ColdStart
-	2,  // 21: risknet.v1.ColdStart.with_full_counters:type_name -> risknet.v1.Count
-	5,  // 22: risknet.v1.HitsResult.reach:type_name -> risknet.v1.Reach
-	11, // 23: risknet.v1.HitsResult.rules:type_name -> risknet.v1.RuleHits
-	3,  // 24: risknet.v1.RuleHits.live:type_name -> risknet.v1.Tally
-	3,  // 25: risknet.v1.RuleHits.by_advice:type_name -> risknet.v1.Tally
-	3,  // 26: risknet.v1.RuleHits.shadow:type_name -> risknet.v1.Tally
-	0,  // 27: risknet.v1.HubCall.try:type_name -> risknet.v1.TryRulesRequest
-	1,  // 28: risknet.v1.HubCall.hits:type_name -> risknet.v1.CountHitsRequest
-	7,  // 29: risknet.v1.MembersAnswer.trial:type_name -> risknet.v1.TrialResult
-	10, // 30: risknet.v1.MembersAnswer.hits:type_name -> risknet.v1.HitsResult
-	19, // 31: risknet.v1.MembersAnswer.refusals:type_name -> risknet.v1.RefusalsResult
-	17, // 32: risknet.v1.ListQuestionsResponse.questions:type_name -> risknet.v1.AskedQuestion
-	14, // 33: risknet.v1.AskedQuestion.answer:type_name -> risknet.v1.MembersAnswer
-	5,  // 34: risknet.v1.RefusalsResult.reach:type_name -> risknet.v1.Reach
-	20, // 35: risknet.v1.RefusalsResult.refusals:type_name -> risknet.v1.Refusals
-	19, // 36: risknet.v1.RefusalsResult.network:type_name -> risknet.v1.RefusalsResult
-	2,  // 37: risknet.v1.Refusals.payments:type_name -> risknet.v1.Count
-	2,  // 38: risknet.v1.Refusals.fraud:type_name -> risknet.v1.Count
-	2,  // 39: risknet.v1.Refusals.good:type_name -> risknet.v1.Count
-	23, // 40: risknet.v1.HistorySurvey.gaps:type_name -> risknet.v1.HistoryGap
-	26, // 41: risknet.v1.HistoryPage.records:type_name -> risknet.v1.HistoryRecord
-	0,  // 42: risknet.v1.Trials.TryRules:input_type -> risknet.v1.TryRulesRequest
-	1,  // 43: risknet.v1.Trials.CountHits:input_type -> risknet.v1.CountHitsRequest
-	12, // 44: risknet.v1.Trials.AskMembers:input_type -> risknet.v1.HubQuestion
-	12, // 45: risknet.v1.Trials.AnswerHub:input_type -> risknet.v1.HubQuestion
-	15, // 46: risknet.v1.Trials.ListQuestions:input_type -> risknet.v1.ListQuestionsRequest
-	18, // 47: risknet.v1.Trials.CountRefusals:input_type -> risknet.v1.CountRefusalsRequest
-	12, // 48: risknet.v1.Trials.AnswerHubDaily:input_type -> risknet.v1.HubQuestion
-	21, // 49: risknet.v1.Trials.SurveyHistory:input_type -> risknet.v1.SurveyHistoryRequest
-	24, // 50: risknet.v1.Trials.ReadHistory:input_type -> risknet.v1.ReadHistoryRequest
-	7,  // 51: risknet.v1.Trials.TryRules:output_type -> risknet.v1.TrialResult
-	10, // 52: risknet.v1.Trials.CountHits:output_type -> risknet.v1.HitsResult
-	14, // 53: risknet.v1.Trials.AskMembers:output_type -> risknet.v1.MembersAnswer
-	14, // 54: risknet.v1.Trials.AnswerHub:output_type -> risknet.v1.MembersAnswer
-	16, // 55: risknet.v1.Trials.ListQuestions:output_type -> risknet.v1.ListQuestionsResponse
-	19, // 56: risknet.v1.Trials.CountRefusals:output_type -> risknet.v1.RefusalsResult
-	19, // 57: risknet.v1.Trials.AnswerHubDaily:output_type -> risknet.v1.RefusalsResult
-	22, // 58: risknet.v1.Trials.SurveyHistory:output_type -> risknet.v1.HistorySurvey
-	25, // 59: risknet.v1.Trials.ReadHistory:output_type -> risknet.v1.HistoryPage
-	51, // [51:60] is the sub-list for method output_type
-	42, // [42:51] is the sub-list for method input_type
-	42, // [42:42] is the sub-list for extension type_name
-	42, // [42:42] is the sub-list for extension extendee
-	0,  // [0:42] is the sub-list for field type_name
+	8,  // 20: risknet.v1.TrialResult.counters:type_name -> risknet.v1.CounterEstimate
+	5,  // 21: risknet.v1.HitsResult.reach:type_name -> risknet.v1.Reach
+	11, // 22: risknet.v1.HitsResult.rules:type_name -> risknet.v1.RuleHits
+	3,  // 23: risknet.v1.RuleHits.live:type_name -> risknet.v1.Tally
+	3,  // 24: risknet.v1.RuleHits.by_advice:type_name -> risknet.v1.Tally
+	3,  // 25: risknet.v1.RuleHits.shadow:type_name -> risknet.v1.Tally
+	0,  // 26: risknet.v1.HubCall.try:type_name -> risknet.v1.TryRulesRequest
+	1,  // 27: risknet.v1.HubCall.hits:type_name -> risknet.v1.CountHitsRequest
+	7,  // 28: risknet.v1.MembersAnswer.trial:type_name -> risknet.v1.TrialResult
+	10, // 29: risknet.v1.MembersAnswer.hits:type_name -> risknet.v1.HitsResult
+	19, // 30: risknet.v1.MembersAnswer.refusals:type_name -> risknet.v1.RefusalsResult
+	17, // 31: risknet.v1.ListQuestionsResponse.questions:type_name -> risknet.v1.AskedQuestion
+	14, // 32: risknet.v1.AskedQuestion.answer:type_name -> risknet.v1.MembersAnswer
+	5,  // 33: risknet.v1.RefusalsResult.reach:type_name -> risknet.v1.Reach
+	20, // 34: risknet.v1.RefusalsResult.refusals:type_name -> risknet.v1.Refusals
+	19, // 35: risknet.v1.RefusalsResult.network:type_name -> risknet.v1.RefusalsResult
+	2,  // 36: risknet.v1.Refusals.payments:type_name -> risknet.v1.Count
+	2,  // 37: risknet.v1.Refusals.fraud:type_name -> risknet.v1.Count
+	2,  // 38: risknet.v1.Refusals.good:type_name -> risknet.v1.Count
+	23, // 39: risknet.v1.HistorySurvey.gaps:type_name -> risknet.v1.HistoryGap
+	26, // 40: risknet.v1.HistoryPage.records:type_name -> risknet.v1.HistoryRecord
+	0,  // 41: risknet.v1.Trials.TryRules:input_type -> risknet.v1.TryRulesRequest
+	1,  // 42: risknet.v1.Trials.CountHits:input_type -> risknet.v1.CountHitsRequest
+	12, // 43: risknet.v1.Trials.AskMembers:input_type -> risknet.v1.HubQuestion
+	12, // 44: risknet.v1.Trials.AnswerHub:input_type -> risknet.v1.HubQuestion
+	15, // 45: risknet.v1.Trials.ListQuestions:input_type -> risknet.v1.ListQuestionsRequest
+	18, // 46: risknet.v1.Trials.CountRefusals:input_type -> risknet.v1.CountRefusalsRequest
+	12, // 47: risknet.v1.Trials.AnswerHubDaily:input_type -> risknet.v1.HubQuestion
+	21, // 48: risknet.v1.Trials.SurveyHistory:input_type -> risknet.v1.SurveyHistoryRequest
+	24, // 49: risknet.v1.Trials.ReadHistory:input_type -> risknet.v1.ReadHistoryRequest
+	7,  // 50: risknet.v1.Trials.TryRules:output_type -> risknet.v1.TrialResult
+	10, // 51: risknet.v1.Trials.CountHits:output_type -> risknet.v1.HitsResult
+	14, // 52: risknet.v1.Trials.AskMembers:output_type -> risknet.v1.MembersAnswer
+	14, // 53: risknet.v1.Trials.AnswerHub:output_type -> risknet.v1.MembersAnswer
+	16, // 54: risknet.v1.Trials.ListQuestions:output_type -> risknet.v1.ListQuestionsResponse
+	19, // 55: risknet.v1.Trials.CountRefusals:output_type -> risknet.v1.RefusalsResult
+	19, // 56: risknet.v1.Trials.AnswerHubDaily:output_type -> risknet.v1.RefusalsResult
+	22, // 57: risknet.v1.Trials.SurveyHistory:output_type -> risknet.v1.HistorySurvey
+	25, // 58: risknet.v1.Trials.ReadHistory:output_type -> risknet.v1.HistoryPage
+	50, // [50:59] is the sub-list for method output_type
+	41, // [41:50] is the sub-list for method input_type
+	41, // [41:41] is the sub-list for extension type_name
+	41, // [41:41] is the sub-list for extension extendee
+	0,  // [0:41] is the sub-list for field type_name
 }
 
 func init() { file_risknet_v1_trials_proto_init() }

@@ -488,6 +488,11 @@ func (m *Reach) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.WithoutMemory != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.WithoutMemory))
+		i--
+		dAtA[i] = 0x78
+	}
 	if m.EndedEarly {
 		i--
 		if m.EndedEarly {
@@ -683,16 +688,21 @@ func (m *TrialResult) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
-	if len(m.ColdStarts) > 0 {
-		for iNdEx := len(m.ColdStarts) - 1; iNdEx >= 0; iNdEx-- {
-			size, err := m.ColdStarts[iNdEx].MarshalToSizedBufferVT(dAtA[:i])
+	if m.CounterRoom != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.CounterRoom))
+		i--
+		dAtA[i] = 0x68
+	}
+	if len(m.Counters) > 0 {
+		for iNdEx := len(m.Counters) - 1; iNdEx >= 0; iNdEx-- {
+			size, err := m.Counters[iNdEx].MarshalToSizedBufferVT(dAtA[:i])
 			if err != nil {
 				return 0, err
 			}
 			i -= size
 			i = protohelpers.EncodeVarint(dAtA, i, uint64(size))
 			i--
-			dAtA[i] = 0x5a
+			dAtA[i] = 0x62
 		}
 	}
 	if m.BeforeFacts != 0 {
@@ -789,7 +799,7 @@ func (m *TrialResult) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	return len(dAtA) - i, nil
 }
 
-func (m *ColdStart) MarshalVT() (dAtA []byte, err error) {
+func (m *CounterEstimate) MarshalVT() (dAtA []byte, err error) {
 	if m == nil {
 		return nil, nil
 	}
@@ -802,12 +812,12 @@ func (m *ColdStart) MarshalVT() (dAtA []byte, err error) {
 	return dAtA[:n], nil
 }
 
-func (m *ColdStart) MarshalToVT(dAtA []byte) (int, error) {
+func (m *CounterEstimate) MarshalToVT(dAtA []byte) (int, error) {
 	size := m.SizeVT()
 	return m.MarshalToSizedBufferVT(dAtA[:size])
 }
 
-func (m *ColdStart) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+func (m *CounterEstimate) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m == nil {
 		return 0, nil
 	}
@@ -819,34 +829,15 @@ func (m *ColdStart) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
-	if m.WithFullCounters != nil {
-		size, err := m.WithFullCounters.MarshalToSizedBufferVT(dAtA[:i])
-		if err != nil {
-			return 0, err
-		}
-		i -= size
-		i = protohelpers.EncodeVarint(dAtA, i, uint64(size))
+	if m.Bytes != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Bytes))
 		i--
-		dAtA[i] = 0x22
+		dAtA[i] = 0x10
 	}
-	if m.Payments != 0 {
-		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Payments))
-		i--
-		dAtA[i] = 0x18
-	}
-	if len(m.Counters) > 0 {
-		for iNdEx := len(m.Counters) - 1; iNdEx >= 0; iNdEx-- {
-			i -= len(m.Counters[iNdEx])
-			copy(dAtA[i:], m.Counters[iNdEx])
-			i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.Counters[iNdEx])))
-			i--
-			dAtA[i] = 0x12
-		}
-	}
-	if len(m.Rule) > 0 {
-		i -= len(m.Rule)
-		copy(dAtA[i:], m.Rule)
-		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.Rule)))
+	if len(m.Name) > 0 {
+		i -= len(m.Name)
+		copy(dAtA[i:], m.Name)
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.Name)))
 		i--
 		dAtA[i] = 0xa
 	}
@@ -2229,6 +2220,9 @@ func (m *Reach) SizeVT() (n int) {
 	if m.EndedEarly {
 		n += 2
 	}
+	if m.WithoutMemory != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.WithoutMemory))
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -2303,38 +2297,31 @@ func (m *TrialResult) SizeVT() (n int) {
 	if m.BeforeFacts != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.BeforeFacts))
 	}
-	if len(m.ColdStarts) > 0 {
-		for _, e := range m.ColdStarts {
+	if len(m.Counters) > 0 {
+		for _, e := range m.Counters {
 			l = e.SizeVT()
 			n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 		}
+	}
+	if m.CounterRoom != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.CounterRoom))
 	}
 	n += len(m.unknownFields)
 	return n
 }
 
-func (m *ColdStart) SizeVT() (n int) {
+func (m *CounterEstimate) SizeVT() (n int) {
 	if m == nil {
 		return 0
 	}
 	var l int
 	_ = l
-	l = len(m.Rule)
+	l = len(m.Name)
 	if l > 0 {
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
-	if len(m.Counters) > 0 {
-		for _, s := range m.Counters {
-			l = len(s)
-			n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
-		}
-	}
-	if m.Payments != 0 {
-		n += 1 + protohelpers.SizeOfVarint(uint64(m.Payments))
-	}
-	if m.WithFullCounters != nil {
-		l = m.WithFullCounters.SizeVT()
-		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+	if m.Bytes != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.Bytes))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -4319,6 +4306,25 @@ func (m *Reach) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.EndedEarly = bool(v != 0)
+		case 15:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field WithoutMemory", wireType)
+			}
+			m.WithoutMemory = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.WithoutMemory |= uint32(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -4837,9 +4843,9 @@ func (m *TrialResult) UnmarshalVT(dAtA []byte) error {
 					break
 				}
 			}
-		case 11:
+		case 12:
 			if wireType != 2 {
-				return fmt.Errorf("proto: wrong wireType = %d for field ColdStarts", wireType)
+				return fmt.Errorf("proto: wrong wireType = %d for field Counters", wireType)
 			}
 			var msglen int
 			for shift := uint(0); ; shift += 7 {
@@ -4866,11 +4872,30 @@ func (m *TrialResult) UnmarshalVT(dAtA []byte) error {
 			if postIndex > l {
 				return io.ErrUnexpectedEOF
 			}
-			m.ColdStarts = append(m.ColdStarts, &ColdStart{})
-			if err := m.ColdStarts[len(m.ColdStarts)-1].UnmarshalVT(dAtA[iNdEx:postIndex]); err != nil {
+			m.Counters = append(m.Counters, &CounterEstimate{})
+			if err := m.Counters[len(m.Counters)-1].UnmarshalVT(dAtA[iNdEx:postIndex]); err != nil {
 				return err
 			}
 			iNdEx = postIndex
+		case 13:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field CounterRoom", wireType)
+			}
+			m.CounterRoom = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.CounterRoom |= int64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -4893,7 +4918,7 @@ func (m *TrialResult) UnmarshalVT(dAtA []byte) error {
 	}
 	return nil
 }
-func (m *ColdStart) UnmarshalVT(dAtA []byte) error {
+func (m *CounterEstimate) UnmarshalVT(dAtA []byte) error {
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -4916,15 +4941,15 @@ func (m *ColdStart) UnmarshalVT(dAtA []byte) error {
 		fieldNum := int32(wire >> 3)
 		wireType := int(wire & 0x7)
 		if wireType == 4 {
-			return fmt.Errorf("proto: ColdStart: wiretype end group for non-group")
+			return fmt.Errorf("proto: CounterEstimate: wiretype end group for non-group")
 		}
 		if fieldNum <= 0 {
-			return fmt.Errorf("proto: ColdStart: illegal tag %d (wire type %d)", fieldNum, wire)
+			return fmt.Errorf("proto: CounterEstimate: illegal tag %d (wire type %d)", fieldNum, wire)
 		}
 		switch fieldNum {
 		case 1:
 			if wireType != 2 {
-				return fmt.Errorf("proto: wrong wireType = %d for field Rule", wireType)
+				return fmt.Errorf("proto: wrong wireType = %d for field Name", wireType)
 			}
 			var stringLen uint64
 			for shift := uint(0); ; shift += 7 {
@@ -4952,45 +4977,13 @@ func (m *ColdStart) UnmarshalVT(dAtA []byte) error {
 			if postIndex > l {
 				return io.ErrUnexpectedEOF
 			}
-			m.Rule = string(dAtA[iNdEx:postIndex])
+			m.Name = string(dAtA[iNdEx:postIndex])
 			iNdEx = postIndex
 		case 2:
-			if wireType != 2 {
-				return fmt.Errorf("proto: wrong wireType = %d for field Counters", wireType)
-			}
-			var stringLen uint64
-			for shift := uint(0); ; shift += 7 {
-				if shift >= 64 {
-					return protohelpers.ErrIntOverflow
-				}
-				if iNdEx >= l {
-					return io.ErrUnexpectedEOF
-				}
-				b := dAtA[iNdEx]
-				iNdEx++
-				stringLen |= uint64(b&0x7F) << shift
-				if b < 0x80 {
-					break
-				}
-			}
-			intStringLen := int(stringLen)
-			if intStringLen < 0 {
-				return protohelpers.ErrInvalidLength
-			}
-			postIndex := iNdEx + intStringLen
-			if postIndex < 0 {
-				return protohelpers.ErrInvalidLength
-			}
-			if postIndex > l {
-				return io.ErrUnexpectedEOF
-			}
-			m.Counters = append(m.Counters, string(dAtA[iNdEx:postIndex]))
-			iNdEx = postIndex
-		case 3:
 			if wireType != 0 {
-				return fmt.Errorf("proto: wrong wireType = %d for field Payments", wireType)
+				return fmt.Errorf("proto: wrong wireType = %d for field Bytes", wireType)
 			}
-			m.Payments = 0
+			m.Bytes = 0
 			for shift := uint(0); ; shift += 7 {
 				if shift >= 64 {
 					return protohelpers.ErrIntOverflow
@@ -5000,47 +4993,11 @@ func (m *ColdStart) UnmarshalVT(dAtA []byte) error {
 				}
 				b := dAtA[iNdEx]
 				iNdEx++
-				m.Payments |= uint64(b&0x7F) << shift
+				m.Bytes |= int64(b&0x7F) << shift
 				if b < 0x80 {
 					break
 				}
 			}
-		case 4:
-			if wireType != 2 {
-				return fmt.Errorf("proto: wrong wireType = %d for field WithFullCounters", wireType)
-			}
-			var msglen int
-			for shift := uint(0); ; shift += 7 {
-				if shift >= 64 {
-					return protohelpers.ErrIntOverflow
-				}
-				if iNdEx >= l {
-					return io.ErrUnexpectedEOF
-				}
-				b := dAtA[iNdEx]
-				iNdEx++
-				msglen |= int(b&0x7F) << shift
-				if b < 0x80 {
-					break
-				}
-			}
-			if msglen < 0 {
-				return protohelpers.ErrInvalidLength
-			}
-			postIndex := iNdEx + msglen
-			if postIndex < 0 {
-				return protohelpers.ErrInvalidLength
-			}
-			if postIndex > l {
-				return io.ErrUnexpectedEOF
-			}
-			if m.WithFullCounters == nil {
-				m.WithFullCounters = &Count{}
-			}
-			if err := m.WithFullCounters.UnmarshalVT(dAtA[iNdEx:postIndex]); err != nil {
-				return err
-			}
-			iNdEx = postIndex
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

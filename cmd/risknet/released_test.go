@@ -50,6 +50,8 @@ var removedOnPurpose = []string{
 	// These worked only below protocol 8, where only the raise and repairs can be signed.
 	"risknet list undo --as-errors bool",
 	"undo_as_errors",
+	// A trial had this only if a rule would start with empty counters, which no rule does now.
+	"cold_starts",
 }
 
 // requiredNames returns the lines of a released file that must still exist.

@@ -12,7 +12,8 @@ CREATE TABLE decisions (
   advice LowCardinality(String), network_advice LowCardinality(String), settlement String, enforced Bool, stale Bool,
   rules_version Int64, own_rule_set String, rules Array(String), shadow_rules Array(String),
   listing_advice String, risk_codes Array(Int32), reporters Int32, facts Map(String, String),
-  subjects Array(Tuple(role String, kind String, epoch Int32, token String, prefix Int32)), trace_id String
+  subjects Array(Tuple(role String, kind String, epoch Int32, token String, prefix Int32)), trace_id String,
+  counters Map(String, Int64)
 ) ENGINE = ReplacingMergeTree PARTITION BY toYYYYMM(time) ORDER BY id;
 CREATE TABLE outcomes (
   id String, recorded_at DateTime64(3, 'UTC'), time DateTime64(3, 'UTC'), node LowCardinality(String),

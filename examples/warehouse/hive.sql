@@ -18,7 +18,7 @@ CREATE EXTERNAL TABLE decisions (
   enforced boolean, stale boolean, rules_version bigint, own_rule_set string,
   rules array<string>, shadow_rules array<string>, listing_advice string, risk_codes array<int>, reporters int,
   facts map<string,string>, subjects array<struct<role:string,kind:string,epoch:int,token:string,prefix:int>>,
-  trace_id string
+  trace_id string, counters map<string,bigint>
 ) PARTITIONED BY (`day` string) STORED AS PARQUET LOCATION '/warehouse/decisions';
 CREATE EXTERNAL TABLE outcomes (
   id string, recorded_at bigint, `time` bigint, node string, decision_id string, transaction_id string, result string

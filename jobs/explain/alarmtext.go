@@ -28,6 +28,8 @@ var AlarmKinds = []string{
 	"{alarm}the journal begins anew, what it held is lost",
 	"{alarm}has stopped too many good payments here",
 	"{alarm}the memory for payments will run out",
+	"{alarm}started without velocity counters",
+	"{alarm}a declared counter does not fit",
 	"{alarm}the memory for payments is full",
 	"{alarm}the disk of this node is nearly full",
 	"{alarm}the disk of this node's anchor is full",

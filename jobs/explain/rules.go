@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
@@ -51,7 +52,7 @@ func Compare(before, after *rules.Set) Difference {
 			difference.Added = append(difference.Added, rule.ID)
 			continue
 		}
-		oldFields, newFields := ruleFields(oldRule), ruleFields(rule)
+		oldFields, newFields := ruleFields(before, oldRule), ruleFields(after, rule)
 		for i := range oldFields {
 			if oldFields[i] != newFields[i] {
 				difference.Changed = append(difference.Changed, FieldChange{rule.ID, oldFields[i].name, oldFields[i].value, newFields[i].value})
@@ -68,12 +69,16 @@ func Compare(before, after *rules.Set) Difference {
 
 type ruleField struct{ name, value string }
 
-func ruleFields(r *rules.Rule) []ruleField {
+func ruleFields(set *rules.Set, r *rules.Rule) []ruleField {
+	var counters []string
+	for _, c := range set.CountersOf(r) {
+		counters = append(counters, c.ShortName()+": "+c.Definition())
+	}
 	return []ruleField{{"when", r.When}, {"advice", r.Advice.String()}, {"mode", r.Mode.String()},
 		{"phases", fmt.Sprintf("%03b", r.Phases>>1)}, {"code", fmt.Sprint(r.Code)},
 		{"reason", r.ReasonEN}, {"reason_zh", r.ReasonZH},
 		{"limit", r.Limit}, {"public_reason", r.PublicReasonEN}, {"public_reason_zh", r.PublicReasonZH},
-		{"brake", brakeValue(r)}}
+		{"brake", brakeValue(r)}, {"counters", strings.Join(counters, "; ")}}
 }
 
 func brakeValue(r *rules.Rule) string {
@@ -118,7 +123,7 @@ func Summary(before, after *rules.Set) (texts []Text) {
 	if before.Name != after.Name {
 		add("the set is named %s instead of %s", after.Name, before.Name)
 	}
-	return append(texts, factChanges(before.Facts, after.Facts)...)
+	return slices.Concat(texts, factChanges(before.Facts, after.Facts), counterChanges(before.Counters, after.Counters))
 }
 
 func formatOffset(offset time.Duration) string {

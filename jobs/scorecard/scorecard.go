@@ -6,8 +6,10 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/risknet/risknet/risk/outcome"
+	"github.com/risknet/risknet/rules"
 )
 
 // Label says how a payment turned out.
@@ -112,6 +114,8 @@ type Card struct {
 	Old     *Comparison `json:"old_system,omitempty"` // nil if no payment has an OldDecision
 	// Passed is the part of Stopped that went through after verification.
 	Passed Split `json:"passed_after_verification,omitzero"`
+	// AddedByOwnShadow has the payments that nothing stops, and that at least one own rule in shadow mode matches.
+	AddedByOwnShadow Split `json:"added_by_own_shadow_rules,omitzero"`
 }
 
 // NetStopped returns Stopped without the amounts of Passed, because that money was paid. The numbers of
@@ -140,6 +144,10 @@ func (c *Card) Add(p *Payment) {
 	}
 	if p.PassedAfterStop {
 		c.Passed.Add(p)
+	}
+	isOwnShadow := func(cause Cause) bool { return cause.Mode == Shadow && strings.HasPrefix(cause.Rule, rules.OwnPrefix) }
+	if !p.IsStopped && slices.ContainsFunc(p.Causes, isOwnShadow) {
+		c.AddedByOwnShadow.Add(p)
 	}
 	stoppers := 0
 	for _, cause := range p.Causes {

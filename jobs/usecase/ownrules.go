@@ -63,6 +63,8 @@ type OwnRulesPlan struct {
 	Changes []i18n.Text
 	// NoEffect is set if the set is in force already. A script may publish it again.
 	NoEffect error
+	// OnFilling, if not nil, gets the progress while Apply waits for counters.
+	OnFilling func(*apiv1.CounterFills)
 }
 
 type ownRulesNode interface {
@@ -181,7 +183,7 @@ func (p *OwnRulesPlan) AddTrial(trial *client.DraftTrial) {
 		"if this is intended, raise the limit in the form, or set brake: off in those rules"))
 }
 
-// Apply makes the change. It warns of the institution's nodes that have not confirmed it.
+// Apply makes the change, and waits up to half a minute for new counters. It warns of the institution's nodes that have not confirmed it.
 func (p *OwnRulesPlan) Apply(ctx context.Context, node *client.Client) (*apiv1.OwnRulesStatus, Warnings, error) {
 	status, err := node.ChangeOwnRules(ctx, p.Call)
 	var warnings Warnings
@@ -189,5 +191,33 @@ func (p *OwnRulesPlan) Apply(ctx context.Context, node *client.Client) (*apiv1.O
 		warnings.add(OwnRulesNodeLags,
 			i18n.Textf("warning: your node %s has not confirmed the change, and may serve checks without it until it can reach your other nodes", name))
 	}
+	if err == nil {
+		p.awaitFills(ctx, node, status)
+	}
 	return status, warnings, err
+}
+
+const (
+	maxFillWait      = 30 * time.Second
+	fillPollInterval = 250 * time.Millisecond
+	pollsPerProgress = 20
+)
+
+// awaitFills updates status.Fills until the counters are filled. The fill goes on if the wait ends first.
+func (p *OwnRulesPlan) awaitFills(ctx context.Context, node *client.Client, status *apiv1.OwnRulesStatus) {
+	ctx, cancel := context.WithTimeout(ctx, maxFillWait)
+	defer cancel()
+	for polls := 0; status.Fills.IsFilling(); polls++ {
+		if polls%pollsPerProgress == 0 && p.OnFilling != nil {
+			p.OnFilling(status.Fills)
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(fillPollInterval):
+		}
+		if newer, err := node.OwnRules(ctx, ""); err == nil {
+			status.Fills = newer.Fills
+		}
+	}
 }

@@ -154,6 +154,9 @@ func (s *Service) fillQuery(scratch *checkScratch, keys *KeyState) error {
 		q.Subjects = append(q.Subjects, check.Subject{Kind: subject.kind, Role: subject.role, Asked: tokens})
 		keys.mark(&q.Subjects[i], subject)
 	}
+	if q.Closed = q.Closed[:0]; len(keys.closed) > 0 && s.checker.ReadsBeforeKeyChange(q.Now.UnixMilli()) {
+		scratch.addClosedTokens(keys)
+	}
 	s.notePayeeMissing(q, decoded, keys)
 	return s.handleNoSubjects(q, &unread, decoded.noSubjects)
 }

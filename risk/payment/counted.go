@@ -1,6 +1,9 @@
 package payment
 
-import "github.com/risknet/risknet/risk"
+import (
+	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/outcome"
+)
 
 // IsCounted reports whether a check concerns a pending payment. A request that specifies no phase gets
 // PhasePre, so a check in that phase may also be a plain lookup or a customer screening. Zero means PhasePre.
@@ -21,4 +24,32 @@ func IsCountedByName(phaseName, purposeName string, hasAmountOrID bool) bool {
 	phase, _ := risk.ParsePhase(phaseName)
 	purpose, _ := risk.ParsePurpose(purposeName)
 	return IsCounted(phase, purpose, hasAmountOrID)
+}
+
+// Counted says how the counters have a payment.
+type Counted struct {
+	AtMs   int64 // when it counts: at its first check, or at the check that let it pass after a stop or a decline
+	Amount int64
+	IsRow  bool // AtMs is the time in a file
+
+	IsPaid, HasPassed bool
+}
+
+// Counted returns how the counters have the payment, for which an approval is final. It is zero if they do not.
+func (p *Payment[S]) Counted() (counted Counted) {
+	if !p.IsCounted() {
+		return counted
+	}
+	counted = Counted{AtMs: p.First().eventMs(), Amount: p.CountedAmount, IsRow: p.First().IsPast}
+	for i, c := range p.Checks {
+		passesAgain := counted.HasPassed && !Stops(c.Advice) && !p.Checks[i-1].IsRefused() && p.authorizationBefore(c).Result != outcome.Declined
+		if i > 0 && !passesAgain && !c.IsRefused() && !c.IsPast {
+			counted.AtMs = c.AtMs
+		}
+		counted.HasPassed = counted.HasPassed || !Stops(c.Advice)
+	}
+	wasApproved := p.hasResult(outcome.Approved)
+	counted.HasPassed = counted.HasPassed || wasApproved
+	counted.IsPaid = wasApproved || !p.isReleased && p.Authorization() != outcome.Declined
+	return counted
 }

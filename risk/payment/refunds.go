@@ -23,14 +23,14 @@ func nextRefundTimes[S any](checks []*Check[S]) (next map[*Check[S]]int64) {
 	return next
 }
 
-// addRefund adds a refund, unless it has failed or is a repeat. A caller can report a failed refund only under the
-// payment's id. So a decline between this refund and the next is not about the payment.
+// addRefund adds a refund, unless it has failed or is a repeat. Nodes up to v0.9.0 stored its decline with the
+// payment. So a decline between this refund and the next is not about the payment.
 func (p *Payment[S]) addRefund(c *Check[S], nextRefundMs int64) {
 	isItsDecline := func(o Outcome) bool {
 		return o.Result == outcome.Declined && !c.Follows(o) && o.AtMs < cmp.Or(nextRefundMs, math.MaxInt64)
 	}
 	switch {
-	case slices.ContainsFunc(p.Outcomes, isItsDecline):
+	case c.hasAuthorization(), slices.ContainsFunc(p.Outcomes, isItsDecline): // a refund can only be declined
 		p.Outcomes = slices.DeleteFunc(p.Outcomes, isItsDecline)
 		p.Refunds = slices.DeleteFunc(p.Refunds, c.repeatsRefund)
 	case c.IsRefused() && !c.IsUnenforced:

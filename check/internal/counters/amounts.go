@@ -14,6 +14,20 @@ func (a *Amounts) at(isSecond bool) int64 { return a.both[byteOf(isSecond)] }
 // counting returns the amount with which the payment counts.
 func (a *Amounts) counting() int64 { return a.at(a.secondCounts) }
 
+// Counting returns the amount with which a payment counts after a check of some amount.
+func (a *Amounts) Counting(checked int64) int64 {
+	if a.differ {
+		return a.counting()
+	}
+	return checked
+}
+
+// Differ reports whether the payment has had another amount than the check.
+func (a *Amounts) Differ() bool { return a.differ }
+
+// IsSettled reports whether the check changes nothing for a subject that has counted the payment.
+func (a *Amounts) IsSettled() bool { return a.isSettled }
+
 // countedAmount returns the amount with which the subject has counted the payment.
 func (p *Payment) countedAmount(earlier *countedPayment) int64 {
 	switch {

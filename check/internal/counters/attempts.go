@@ -29,6 +29,9 @@ type Check struct {
 
 	// Known is set by [Store.Identify] to the identifiers of the attempt's earlier checks.
 	Known Identifiers
+	// FirstAt is set likewise to the time of the first check, and WasRefused if the attempt's amount was refused or declined.
+	FirstAt    int64
+	WasRefused bool
 }
 
 // Identifiers holds the first identifiers of payer and payee. Each has its role and kind above hashBits bits of
@@ -238,6 +241,7 @@ func newer(a, b *attempt) *attempt {
 func (m *match) identify(c *Check) Amounts {
 	if m.repeated != nil {
 		c.Hash, c.Known = m.repeated.hash, m.repeated.parties
+		c.FirstAt, c.WasRefused = m.repeated.at(), m.repeated.has(attemptRefused)
 		return m.repeated.amountsFor(c)
 	}
 	if m.hasOthers {

@@ -42,6 +42,20 @@ const (
 	eventParty                      // a later check has named the counterparty; v0.9.0 skips it too
 )
 
+// DeclaredEvent is the kind of the events of package declared, which v0.9.0 skips.
+const DeclaredEvent = 64
+
+// EncodedEvent is an event in the feed. Its first byte is its kind.
+type EncodedEvent = [eventBytes]byte
+
+// AddEvent adds an event of the kind DeclaredEvent to the feed, which must have been started.
+func (s *Store) AddEvent(encoded EncodedEvent) {
+	f := s.feed.Load()
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	*f.next() = encoded
+}
+
 // eventBytes is the size of an event. Its layout is in [Payment.encode]. Nodes of different releases
 // exchange events, so a node skips kinds that it does not know.
 const eventBytes = 60
@@ -192,8 +206,8 @@ func (s *Store) isSuperseded(encoded []byte) bool {
 var errBadEvents = errors.New("the payments of the other node have an invalid format")
 
 // Apply counts the events of another node's Feed, never later than now. It calls onPayer for each payer
-// that was passed to AddPayer.
-func (s *Store) Apply(events []byte, now int64, onPayer func(risk.Kind, risk.Token)) error {
+// that was passed to AddPayer, and onDeclared for each event that was passed to AddEvent.
+func (s *Store) Apply(events []byte, now int64, onPayer func(risk.Kind, risk.Token), onDeclared func(*EncodedEvent, int64)) error {
 	if len(events)%eventBytes != 0 {
 		return errBadEvents
 	}
@@ -203,6 +217,8 @@ func (s *Store) Apply(events []byte, now int64, onPayer func(risk.Kind, risk.Tok
 		}
 		kind, p := decodeEvent(events)
 		switch {
+		case kind == DeclaredEvent:
+			onDeclared((*EncodedEvent)(events), now)
 		case kind == eventCheck || kind == eventEnding:
 			s.applyToAttempt(kind, events, now)
 		case kind >= eventCorrection+event(corrections) && kind != eventAmount && kind != eventApproval && kind != eventParty:

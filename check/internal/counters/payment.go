@@ -53,8 +53,9 @@ type Payment struct {
 	Windows          uint8 // a bit for each window that a rule reads
 	ReadsToday       bool  // a rule reads the payments since midnight
 
-	IsPast    bool // it comes from a file of earlier payments
-	IsAddress bool // the subject is an IP address
+	IsPast     bool // it comes from a file of earlier payments
+	IsOnlyRead bool // the check will not be counted in this store
+	IsAddress  bool // the subject is an IP address
 
 	// IsFirstParty is set if the earlier checks gave the subject no counterparty but an IP address. IsBetterParty is
 	// set if Party identifies the counterparty, and no earlier check did.
@@ -90,7 +91,7 @@ func (p *Payment) midnightBefore(at int64) int64 {
 // neededHistory returns how far back a rule may look at any time of the day.
 func (p *Payment) neededHistory() int64 {
 	if p.ReadsToday || p.Windows == 0 { // events do not carry ReadsToday
-		return p.busyReach()
+		return max(day, longestWindow(p.Windows))
 	}
 	return longestWindow(p.Windows)
 }

@@ -3,17 +3,15 @@ package counters
 import "slices"
 
 const (
-	// A subject is busy if it has busyPayments within a day, or within the longest window that a rule
-	// reads. One in busyTestEvery of its payments tests that.
+	// A subject is busy if it has busyPayments within a day, or listFactor times as many in all. One in
+	// busyTestEvery of its payments tests that. No rule's window matters, or one rule would change another's counts.
 	busyPayments  = 32
+	listFactor    = 4
 	busyTestEvery = 16
 	// minBusy subjects get buckets even in the smallest store.
 	minBusy               = 2
 	maxThresholdDoublings = 7
 )
-
-// busyReach returns the time within which payments make a subject busy.
-func (p *Payment) busyReach() int64 { return max(day, longestWindow(p.Windows)) }
 
 // busyThreshold returns the number of payments that make a subject busy. Buckets cannot be turned back into a list, so
 // a subject keeps its page as long as it pays at all. The threshold therefore doubles with each sixteenth of the
@@ -31,14 +29,15 @@ func (s *Store) findAndPromote(sh *shard, p *Payment) *block {
 	if first == nil || first.class == busyClass || mixBits(p.Key)%busyTestEvery != 0 || s.loads.Load() != 0 {
 		return first
 	}
-	count, from := 0, p.Now-p.busyReach()
+	today, all := 0, 0
 	for _, e := range t.payments(p.Subject) {
 		if lead := e.at() - p.Now; maxLead < lead && lead <= hour {
 			return first // p comes from a sibling's backlog, and promote would drop e as dated by a wrong clock
 		}
-		count += int(byteOf(e.at() >= from))
+		today += int(byteOf(e.at() >= p.Now-day))
+		all += int(byteOf(e.at() >= p.Now-longestWindow(AllWindows)))
 	}
-	if count < busyPayments || count < s.busyThreshold(t) || s.promote(sh, p.Subject, p) == nil {
+	if count := max(today, all/listFactor); count < busyPayments || count < s.busyThreshold(t) || s.promote(sh, p.Subject, p) == nil {
 		return first
 	}
 	s.fitMemory(sh, p)
@@ -59,7 +58,7 @@ func (s *Store) promote(sh *shard, subject uint64, p *Payment) *busySubject {
 	*b = block{subject: subject, class: busyClass, length: uint16(index)}
 	for list := t.find(subject); list != nil; list = t.find(subject) {
 		for _, entry := range list.entries() {
-			if e := entry.unpack(subject); e.at <= p.Now+maxLead {
+			if e := entry.unpack(subject); p.Now-maxAge <= e.at && e.at <= p.Now+maxLead { // another node may have deleted an older one
 				b.buckets().add(&e, p)
 			}
 		}

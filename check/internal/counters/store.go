@@ -147,7 +147,7 @@ func (s *Store) Read(p *Payment, into *rules.Velocity) (mayLackPayments bool) {
 		return false
 	}
 	var first *block
-	if p.Key != 0 && !earlier.isCounted { // Add would promote it, and a retry would then read other windows
+	if p.Key != 0 && !earlier.isCounted && !p.IsOnlyRead { // Add would promote it, and a retry would then read other windows
 		first = s.findAndPromote(sh, p)
 	} else {
 		first = sh.counts.find(p.Subject)

@@ -137,6 +137,9 @@ func (h *Handlers) showDecision(pc *web.Page, formErr error) error {
 	for _, f := range decision.Facts {
 		page.Facts = append(page.Facts, factsView{f.About, factsText(f)})
 	}
+	for _, c := range decision.Counters {
+		page.Facts = append(page.Facts, factsView{rules.CounterPrefix + strings.TrimPrefix(c.Name, rules.OwnPrefix), explain.CounterReading(c)})
+	}
 	if len(decision.OwnFacts) > 0 {
 		page.Facts = append(page.Facts, factsView{"facts", pc.Format(explain.OwnFacts(decision))})
 	}

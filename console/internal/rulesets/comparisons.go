@@ -83,6 +83,34 @@ func factGroups(l web.Locale, declared []*rules.Declaration) []factGroup {
 	return append(groups, own)
 }
 
+// counterGroups returns a group for each declared counter.
+func counterGroups(l web.Locale, counters []*rules.Counter) (groups []factGroup) {
+	for _, c := range counters {
+		group := factGroup{Label: l.Translate("Counter %s", c.ShortName())}
+		for _, doc := range c.FactDocs() {
+			label := c.ShortName() + ": " + l.Localize(doc.Doc, doc.Chinese)
+			switch value := doc.Name[strings.LastIndexByte(doc.Name, '.')+1:]; value {
+			case "present":
+				group.Facts = append(group.Facts, boolFact(l, doc.Name, label))
+			case "amount", "largest":
+				group.Facts = append(group.Facts, formFact{Name: doc.Name, Label: c.ShortName() + ": " + moneyLabel(l, value), kind: money})
+			default:
+				group.Facts = append(group.Facts, formFact{Name: doc.Name, Label: label})
+			}
+		}
+		groups = append(groups, group)
+	}
+	return groups
+}
+
+// moneyLabel names no unit, because the form takes amounts in the currency's main unit.
+func moneyLabel(l web.Locale, value string) string {
+	if value == "largest" {
+		return l.Translate("largest earlier amount")
+	}
+	return l.Translate("total of the earlier amounts")
+}
+
 func ownFact(l web.Locale, d *rules.Declaration) formFact {
 	name, label := risk.FactPrefix+d.Name, cmp.Or(l.Localize(d.MeaningEN, d.MeaningZH), d.Name)
 	if words, isList := strings.CutPrefix(d.Type(), "["); isList {

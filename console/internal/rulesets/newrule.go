@@ -70,7 +70,7 @@ func (h *Handlers) readNewRule(pc *web.Page) (*newRuleView, error) {
 	}
 	page.source, page.after = status.Source, status.InForce().Id
 	if program, err := rules.CompileOwn(status.Source); err == nil {
-		page.Groups = factGroups(pc.Locale, program.Set().Facts)
+		page.Groups = append(factGroups(pc.Locale, program.Set().Facts), counterGroups(pc.Locale, program.Set().Counters)...)
 	}
 	lists, err := usecase.NamedLists(pc.Context(), h.Node)
 	page.Groups = append(page.Groups, listGroups(pc.Locale, lists)...)

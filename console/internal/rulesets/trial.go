@@ -176,7 +176,9 @@ func newTrialView(pc *web.Page, r *trialResult) *trialView {
 	if warning := explain.WithheldWarning(r.TrialResult); warning.String() != "" {
 		view.Caveats = append(view.Caveats, pc.Format(warning))
 	}
-	view.Caveats = append(view.Caveats, pc.WarningLines(usecase.ColdStartWarnings(cmp.Or(r.shadow.result, r.TrialResult)))...)
+	for _, memory := range explain.CounterMemory(r.TrialResult) {
+		view.Caveats = append(view.Caveats, pc.Format(memory))
+	}
 	if r.GetReach().GetInstitutions() == 0 {
 		return view
 	}

@@ -41,6 +41,8 @@ const (
 	MessagesDamaged     Kind = "messages_damaged"
 	RulesBraked         Kind = "rules_braked"
 	CountersFilling     Kind = "counters_filling"
+	CountersMissing     Kind = "counters_missing"
+	CounterTooLarge     Kind = "counter_too_large"
 	PaymentsForgotten   Kind = "payments_forgotten"
 	DiskFull            Kind = "disk_full"
 	RecordsCapped       Kind = "records_capped"

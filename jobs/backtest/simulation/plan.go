@@ -125,7 +125,7 @@ func (p *plan) countedSubjects(payment *history.Payment) (count int) {
 			count++
 		}
 	})
-	return count
+	return max(count, len(p.neededFacts.Counters))
 }
 
 // The counters take their memory as payments arrive, up to these bytes for each subject of the busiest
@@ -142,7 +142,7 @@ const (
 func (p *plan) newCounters(institution uint32) *check.VelocityCounters {
 	month := int64(p.busiestMonth[institution])
 	bytes := int64(smallestBytes)
-	if p.neededFacts.Windows != 0 || p.neededFacts.Today {
+	if p.neededFacts.Windows != 0 || p.neededFacts.Today || len(p.neededFacts.Counters) > 0 {
 		bytes += max(month*leastBytes, min(month*ampleBytes, ampleTotal/int64(p.institutions)))
 	}
 	habits := 2 * min(p.subjects[institution], 2*len(p.history.Identifiers)) // a subject may pay in several currencies

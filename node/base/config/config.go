@@ -111,8 +111,8 @@ type Velocity struct {
 	// of that eighth.
 	Habits int `yaml:"habits"`
 	// Saves subjects and payments in `data`, so that a restart loses at most one minute of history.
-	// The files take up to a few times the memory in use. If `false`, all counts are reset to 0 on
-	// every restart.
+	// The files take up to a few times the memory in use. If `false`, the counters are filled from the
+	// stored decisions after every restart.
 	Persist bool `yaml:"persist"`
 }
 

@@ -222,8 +222,8 @@ dynamics:
   # habits still get at least a quarter of that eighth.
   #habits: 0
   # Saves subjects and payments in data, so that a restart loses at most one minute of
-  # history. The files take up to a few times the memory in use. If false, all counts are
-  # reset to 0 on every restart.
+  # history. The files take up to a few times the memory in use. If false, the counters
+  # are filled from the stored decisions after every restart.
   #persist: true
 
 # Settings for listen.redis, the listener for programs that query a Redis set.

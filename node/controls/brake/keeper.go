@@ -60,6 +60,7 @@ type Keeper struct {
 
 	// hubEntryMu keeps an older count of reports from overwriting a newer one in the hub's inbox.
 	hubEntryMu sync.Mutex
+	following  sync.Mutex // for changes of the watched set
 
 	mu      sync.Mutex
 	pending []brakeRequest     // queued by CountPayment
@@ -98,8 +99,26 @@ func (k *Keeper) Follow(batch *check.Batch) {
 	if k == nil || len(batch.Rules) == 0 {
 		return
 	}
+	k.following.Lock()
+	defer k.following.Unlock()
 	previous := k.watched.Load()
-	next := previous.afterBatch(batch, k.checker.Load().Program)
+	view := k.checker.Load()
+	k.watch(previous, previous.afterBatch(batch, view.Program, view.FirstDayStart()))
+}
+
+// FollowFirstDay begins the first day again when a rule takes effect that has waited for its counters.
+func (k *Keeper) FollowFirstDay() {
+	k.following.Lock()
+	defer k.following.Unlock()
+	previous, view := k.watched.Load(), k.checker.Load()
+	if view.Program != nil && view.Program.Hash() == previous.hash && view.FirstDayStart() > previous.activeSince {
+		next := *previous
+		next.activeSince, next.counter = view.FirstDayStart(), brake.NewDayCounter(next.stopLimit)
+		k.watch(previous, &next)
+	}
+}
+
+func (k *Keeper) watch(previous, next *watchedSet) {
 	if next == previous {
 		return
 	}

@@ -27,7 +27,7 @@ type watchedSet struct {
 
 // afterBatch returns the watchedSet to use after b. activeRules holds the rules that the checker now
 // evaluates. If nothing has changed, afterBatch returns w itself.
-func (w *watchedSet) afterBatch(b *check.Batch, activeRules *rules.Program) *watchedSet {
+func (w *watchedSet) afterBatch(b *check.Batch, activeRules *rules.Program, firstDayStart int64) *watchedSet {
 	next := &watchedSet{hash: sha256.Sum256(nil)}
 	if activeRules != nil {
 		next.version, next.hash = activeRules.Version, activeRules.Hash()
@@ -35,7 +35,7 @@ func (w *watchedSet) afterBatch(b *check.Batch, activeRules *rules.Program) *wat
 	i := slices.IndexFunc(b.Rules, func(s check.RuleSet) bool { return s.Version == next.version && sha256.Sum256(s.Text) == next.hash })
 	switch {
 	case i == 0:
-		next.formerVersion, next.activeSince, next.stopLimit = b.FormerSet.Version, b.ActiveSince, b.StopLimitPPM
+		next.formerVersion, next.activeSince, next.stopLimit = b.FormerSet.Version, max(b.ActiveSince, firstDayStart), b.StopLimitPPM
 	case i < 0 || next.hash == w.hash: // the newest set failed to compile; the old set stays active
 		return w
 	case i+1 < len(b.Rules):

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"os"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -21,6 +22,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/internal/access/identity"
+	"github.com/risknet/risknet/node/base/config"
 	"github.com/risknet/risknet/node/base/env"
 	"github.com/risknet/risknet/risk"
 )
@@ -45,10 +47,12 @@ func (emptyState) Tokens(uint64, func(risk.Kind, risk.Token, check.ListingChecks
 // network holds the nodes of one institution. It needs the fake time of synctest.
 type network struct {
 	*testing.T
-	records []*risk.NodeRecord
-	nodes   sync.Map // from risk.ID to a running *testNode
-	isCut   atomic.Bool
-	sent    atomic.Int64 // responses
+	records          []*risk.NodeRecord
+	dirs             []string
+	hasSavedCounters bool     // for the nodes that start from now on
+	nodes            sync.Map // from risk.ID to a running *testNode
+	isCut            atomic.Bool
+	sent             atomic.Int64 // responses
 }
 
 type testNode struct {
@@ -92,6 +96,7 @@ func runNetwork(t *testing.T, nodes int, test func(*network)) {
 		n := &network{T: t}
 		for i := range nodes {
 			n.records = append(n.records, &risk.NodeRecord{Node: risk.ID{byte(1 + i)}, Institution: "bank"})
+			n.dirs = append(n.dirs, t.TempDir())
 		}
 		test(n)
 	})
@@ -119,9 +124,14 @@ func (n *network) start(i int, countsNothing bool) *testNode {
 	var running sync.WaitGroup
 	s := service{network: n}
 	if !countsNothing {
-		e := &env.Env{ID: id, Identity: identity.Identity{Institution: "bank"}, Log: slog.New(slog.DiscardHandler), Now: time.Now, Dial: n.dial}
+		e := &env.Env{Config: &config.Config{Data: n.dirs[i]}, ID: id, Identity: identity.Identity{Institution: "bank"}, Log: slog.New(slog.DiscardHandler), Now: time.Now, Dial: n.dial}
 		e.Nodes = func() ([]*risk.NodeRecord, error) { return n.records, nil }
+		loaded := func() {}
+		if n.hasSavedCounters {
+			loaded = checker.VelocityCounters().Restore(time.Now().UnixMilli()).Done
+		}
 		s.keeper = New(e, checker, func(*check.Query) { node.payers.Add(1) })
+		loaded()
 		node.keeper = s.keeper
 		running.Go(func() { _ = s.keeper.Run(ctx) })
 	}
@@ -248,16 +258,46 @@ func TestNodeDoesNotWaitForASiblingThatCannotHelp(t *testing.T) {
 			n.expect(node, 0, false)
 		})
 	})
-	t.Run("it never answers", func(t *testing.T) {
+	t.Run("it is down, and this node has its counters", func(t *testing.T) {
 		runNetwork(t, 2, func(n *network) {
+			n.hasSavedCounters = true
 			node := n.start(0, false)
-			pass(maxWaitForCopy - time.Second)
-			n.expect(node, 0, true)
-			if node.keeper.IsStarting() {
-				t.Error("a sibling that is down keeps the node from being ready")
-			}
-			pass(3 * time.Second)
+			pass(time.Second)
 			n.expect(node, 0, false)
 		})
+	})
+}
+
+func TestNodeWithoutCountersWaitsUntilAPersonEndsIt(t *testing.T) {
+	runNetwork(t, 2, func(n *network) {
+		node := n.start(0, false)
+		pass(time.Hour)
+		n.expect(node, 0, true)
+		if node.keeper.IsStarting() || node.keeper.Alarm() == nil {
+			t.Errorf("got starting: %t and alarm %v, want a ready node with an alarm", node.keeper.IsStarting(), node.keeper.Alarm())
+		}
+		node.kill()
+		n.hasSavedCounters = true
+		node = n.start(0, false)
+		pass(time.Hour)
+		n.expect(node, 0, true)
+		if err := os.Remove(node.keeper.owedPath()); err != nil {
+			t.Fatal(err)
+		}
+		pass(5 * time.Second)
+		n.expect(node, 0, false)
+	})
+}
+
+func TestNodesWithoutCountersDoNotSatisfyEachOther(t *testing.T) {
+	runNetwork(t, 3, func(n *network) {
+		first, second := n.start(0, false), n.start(1, false)
+		pass(time.Hour)
+		n.expect(first, 0, true)
+		n.expect(second, 0, true)
+		n.start(2, false)
+		pass(5 * time.Second)
+		n.expect(first, 0, false)
+		n.expect(second, 0, false)
 	})
 }

@@ -22,9 +22,6 @@ const (
 	retryPause = siblings.Interval
 	// maxSilence is how long a follower waits for a response.
 	maxSilence = 3 * heartbeat
-	// maxWaitForCopy is how long a node without counters is stale for limits while no sibling
-	// answers. After that its own counts are all that the institution has.
-	maxWaitForCopy = 10 * time.Minute
 )
 
 // Keeper sends this node's payments to its siblings, and counts theirs.
@@ -36,12 +33,14 @@ type Keeper struct {
 
 	// hasRecord is set once the node has found its own record. Only the siblings that it had then can have counted
 	// payments that it has missed.
-	hasRecord bool
+	hasRecord     bool
+	isFileMissing bool // the file of owed.go could not be written
 
-	mu        sync.Mutex
-	awaited   map[risk.ID]bool // siblings without whose copy the counts are incomplete
-	starting  map[risk.ID]bool // those whose first call has neither failed nor brought its copy
-	waitUntil time.Time        // until then, a sibling is awaited even if it does not answer
+	mu       sync.Mutex
+	awaited  map[risk.ID]bool // siblings without whose copy the counts are incomplete
+	starting map[risk.ID]bool // those whose first call has neither failed nor brought its copy
+	isOwed   bool             // see owed.go
+	followed map[risk.ID]period
 }
 
 // New returns a Keeper. The state must be open, and saved counters must not be loaded yet.
@@ -49,14 +48,12 @@ type Keeper struct {
 func New(e *env.Env, checker *check.Checker, onAllowed func(*check.Query)) *Keeper {
 	k := &Keeper{
 		env: e, checker: checker, counters: checker.VelocityCounters(), onAllowed: onAllowed,
-		awaited: map[risk.ID]bool{}, starting: map[risk.ID]bool{},
+		awaited: map[risk.ID]bool{}, starting: map[risk.ID]bool{}, followed: map[risk.ID]period{},
 	}
 	if k.counters == nil {
 		return k
 	}
-	if !k.counters.IsRestoring() {
-		k.waitUntil = time.Now().Add(maxWaitForCopy)
-	}
+	k.loadOwed()
 	k.findSiblings()
 	return k
 }
@@ -105,6 +102,28 @@ func (k *Keeper) IsStarting() bool {
 	return len(k.starting) > 0
 }
 
+// period is a time in which no payment of a sibling was missed, in Unix milliseconds.
+type period struct{ since, until int64 }
+
+// Followed returns the newest period in which all payments of a sibling have arrived. It is zero if there is none.
+func (k *Keeper) Followed(sibling risk.ID) (since, until int64) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return k.followed[sibling].since, k.followed[sibling].until
+}
+
+// noteFollowed extends that period to the present, or begins a new one.
+func (f *follower) noteFollowed(isNew bool) {
+	now := f.env.Now().UnixMilli()
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if isNew {
+		f.followed[f.sibling] = period{now, now}
+	} else {
+		f.followed[f.sibling] = period{f.followed[f.sibling].since, now}
+	}
+}
+
 // Run follows each sibling until ctx is done.
 func (k *Keeper) Run(ctx context.Context) error {
 	if k.counters == nil {
@@ -130,6 +149,7 @@ func (k *Keeper) Run(ctx context.Context) error {
 				running.Go(func() { f.run(followCtx) })
 			}
 		}
+		k.updateOwed()
 		for id, stop := range stops {
 			if ok && !slices.ContainsFunc(found, func(n *risk.NodeRecord) bool { return n.Node == id }) {
 				stop()
@@ -167,7 +187,7 @@ func (f *follower) run(ctx context.Context) {
 func (f *follower) handleFailure(err error) {
 	hasNoPayments := status.Code(err) == codes.Unimplemented // see errNoCounters
 	f.mu.Lock()
-	mustWait := time.Now().Before(f.waitUntil)
+	mustWait := f.isOwed
 	delete(f.starting, f.sibling)
 	f.mu.Unlock()
 	hasOverflowed := status.Code(err) == codes.Aborted // the next call brings a copy
@@ -207,6 +227,7 @@ func (f *follower) follow(ctx context.Context) error {
 		return stream.Recv()
 	}
 	if err == nil && resp.Copying {
+		f.noteFollowed(true)
 		resp, err = f.takeCopy(resp, recv)
 	}
 	for ; err == nil; resp, err = recv() {
@@ -214,6 +235,7 @@ func (f *follower) follow(ctx context.Context) error {
 			return err
 		}
 		f.feed, f.position = resp.Feed, resp.Position
+		f.noteFollowed(false)
 		f.setAwaited(f.sibling, false)
 	}
 	return err
@@ -245,8 +267,8 @@ func (f *follower) takeCopy(resp *apiv1.FollowPaymentsResponse, recv func() (*ap
 			return nil, err
 		}
 	}
-	f.mu.Lock()
-	f.waitUntil = time.Time{} // the copy has the payments of the siblings that are down
-	f.mu.Unlock()
+	if !resp.Incomplete { // the copy has the payments of the siblings that are down
+		f.settle()
+	}
 	return resp, nil
 }

@@ -120,7 +120,7 @@ func (s *sender) send(portion *apiv1.FollowPaymentsResponse, isCopying bool) err
 		if isCopying {
 			payments = s.feed.DropSuperseded(payments)
 		}
-		resp := &apiv1.FollowPaymentsResponse{Feed: s.feed.ID, Position: next, Payments: payments, Copying: isCopying}
+		resp := &apiv1.FollowPaymentsResponse{Feed: s.feed.ID, Position: next, Payments: payments, Copying: isCopying, Incomplete: s.OwesCopy()}
 		if next >= end {
 			resp.Portion, resp.AtMs = portion.GetPortion(), portion.GetAtMs()
 		}

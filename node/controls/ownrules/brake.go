@@ -76,6 +76,9 @@ func keyOf(subjects []check.Subject, index int) uint64 {
 
 func firstDayEnd(p *apiv1.OwnPublication) int64 { return p.AtMs + check.FirstDay.Milliseconds() }
 
+// firstDayEnd is later than that of the publication if a rule has waited for its counters.
+func (s *state) firstDayEnd() int64 { return s.rules.Since + check.FirstDay.Milliseconds() }
+
 // brakeState returns the value of BrakeStatus.State.
 func (s *state) brakeState(nowMillis int64) string {
 	switch {
@@ -83,7 +86,7 @@ func (s *state) brakeState(nowMillis int64) string {
 		return "off"
 	case s.rules.Program == nil || !s.history.hasFirstDay(s.running):
 		return "idle"
-	case nowMillis >= firstDayEnd(s.running):
+	case nowMillis >= s.firstDayEnd():
 		return "over"
 	}
 	return "watching"
@@ -97,7 +100,7 @@ func (k *Keeper) setBrake(old, next *state) {
 	}
 	if next.brakeState(k.DeletionTime()) == "watching" { // a clock that jumps ahead does not end the watch
 		next.watch = old.watch
-		if old.watch == nil || old.running.Id != next.running.Id {
+		if old.watch == nil || old.running.Id != next.running.Id || old.rules.Since != next.rules.Since {
 			next.watch = &watch{
 				keeper:  k,
 				payers:  k.CopyPayers(),
@@ -147,7 +150,7 @@ func (k *Keeper) updateBrake() error {
 		}
 		s.watch.blamed.Delete(id)
 	}
-	if k.DeletionTime() >= firstDayEnd(s.running) {
+	if k.DeletionTime() >= s.firstDayEnd() {
 		k.apply()
 	}
 	return nil
@@ -203,7 +206,7 @@ func (s *state) brakeStatus(nowMillis int64) *apiv1.BrakeStatus {
 		return status
 	}
 	figures := s.watch.counter.Figures()
-	status.SinceMs, status.UntilMs = s.running.AtMs, firstDayEnd(s.running)
+	status.SinceMs, status.UntilMs = s.rules.Since, s.firstDayEnd()
 	status.MayStop, status.NoPayers = stopLimit(s.running), s.watch.payers.IsEmpty()
 	status.Payments, status.Stopped = figures.Payments, figures.Stopped
 	for _, stops := range figures.ByRule {

@@ -3,6 +3,7 @@ package ownrules
 import (
 	"context"
 	"errors"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -28,6 +29,8 @@ type Dependencies struct {
 	ReporterID func() risk.ID
 	// CopyPayers returns the payers who have had an allowed payment until now.
 	CopyPayers func() *brake.Payers
+	// Fills describes the counters that rules wait for. It may be nil.
+	Fills func() *apiv1.CounterFills
 }
 
 // Keeper serves the own rule set.
@@ -84,7 +87,8 @@ func (k *Keeper) apply() {
 		}
 		k.Log.Error("an own rule set does not compile on this node, so an earlier one runs; upgrade the node", "set", publication.Set, "error", err)
 	}
-	next.rules.Since = next.running.AtMs
+	next.rules.Since = max(next.running.AtMs, k.Checker.FilledAt(next.rules.Program))
+	next.rules.Earlier = sync.OnceValue(func() []check.EarlierSet { return k.earlierSets(next) })
 	k.setBrake(old, next)
 	k.Checker.SetOwnRules(next.rules)
 	k.current.Store(next)
@@ -92,6 +96,31 @@ func (k *Keeper) apply() {
 		k.Log.Warn("own rules have stopped too many payments, and are reverted; see risknet rules brake --here", "rules", next.rules.Braked)
 	}
 	k.wakeUp()
+}
+
+// FollowFirstDay begins the first day again when a rule takes effect that has waited for its counters.
+func (k *Keeper) FollowFirstDay() {
+	if s := k.current.Load(); k.Checker.FilledAt(s.rules.Program) > s.rules.Since {
+		k.apply()
+	}
+}
+
+// earlierSets returns the sets that were in force before the running one, newest first.
+func (k *Keeper) earlierSets(s *state) (sets []check.EarlierSet) {
+	for _, p := range s.history[slices.Index(s.history, s.running)+1:] {
+		program, _ := s.compile(p) // a set that does not compile has never run here
+		if program == nil || len(sets) == check.MaxEarlierSets {
+			break
+		}
+		set := check.EarlierSet{Program: program}
+		for _, rule := range program.Rules() {
+			if _, wasBraked := k.records.Get(recordID(brakedKind, p.Set, rule.ID)); wasBraked {
+				set.Off = append(set.Off, rule.ID)
+			}
+		}
+		sets = append(sets, set)
+	}
+	return sets
 }
 
 // compile returns the program of a publication, or nil if it has no set. It reuses the programs of s.

@@ -22,7 +22,7 @@ func (k *Keeper) GetOwnRules(ctx context.Context, req *apiv1.GetOwnRulesRequest)
 	if k.Caller(ctx).Role == identity.RoleNode { // a sibling only asks which publication runs here
 		running := &apiv1.OwnPublication{Id: k.current.Load().running.Id}
 		// Without SupportsBrakeSettings, a v0.9.0 sibling refuses named lists and some own rules.
-		return &apiv1.OwnRulesStatus{History: []*apiv1.OwnPublication{running}, SupportsBrakeSettings: true}, nil
+		return &apiv1.OwnRulesStatus{History: []*apiv1.OwnPublication{running}, SupportsBrakeSettings: true, Fills: k.fills()}, nil
 	}
 	return k.status(req.Set)
 }
@@ -33,7 +33,7 @@ func (k *Keeper) status(set string) (*apiv1.OwnRulesStatus, error) {
 	if wanted == nil {
 		return nil, unknownSetError(set)
 	}
-	response := &apiv1.OwnRulesStatus{Source: wanted.Source, Brake: s.brakeStatus(k.Now().UnixMilli())}
+	response := &apiv1.OwnRulesStatus{Source: wanted.Source, Brake: s.brakeStatus(k.Now().UnixMilli()), Fills: k.fills()}
 	for _, p := range s.history {
 		p = proto.CloneOf(p)
 		p.Source = nil
@@ -62,6 +62,11 @@ func (k *Keeper) ChangeOwnRules(ctx context.Context, req *apiv1.ChangeOwnRulesRe
 	if err != nil {
 		return nil, err
 	}
+	if program != nil && len(program.Set().Counters) > 0 {
+		if err := k.requireCounters(ctx, siblings); err != nil {
+			return nil, err
+		}
+	}
 	k.records.Refresh(ctx)
 	by := k.Caller(ctx).Name
 	if err := k.records.Change(func() ([]shared.Record, error) { return k.recordsFor(call, program, by) }); err != nil {
@@ -69,11 +74,13 @@ func (k *Keeper) ChangeOwnRules(ctx context.Context, req *apiv1.ChangeOwnRulesRe
 	}
 	s := k.current.Load()
 	k.Log.Info("the own rule set was changed", "set", s.running.Set, "brake_off", s.isBrakeOff, "by", by, "key", req.Key)
+	lagging := k.awaitSiblings(ctx, siblings, s.running.Id)
+	k.awaitFills(ctx)
 	response, err := k.status("")
 	if err != nil {
 		return nil, err
 	}
-	response.LaggingNodes = k.awaitSiblings(ctx, siblings, s.running.Id)
+	response.LaggingNodes = lagging
 	return response, nil
 }
 

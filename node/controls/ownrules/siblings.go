@@ -2,13 +2,18 @@ package ownrules
 
 import (
 	"context"
+	"slices"
+	"strings"
 	"time"
 
 	"google.golang.org/grpc"
 
+	"github.com/risknet/risknet/api/rpcerror"
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/node/base/env"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/rules"
 )
 
 const siblingTimeout = 2 * time.Second
@@ -18,10 +23,10 @@ func (k *Keeper) awaitSiblings(ctx context.Context, siblings []*risk.NodeRecord,
 	ctx, cancel := context.WithTimeout(ctx, siblingTimeout)
 	defer cancel()
 	hasIt, _ := env.CallEach(k.Env, siblings, func(conn grpc.ClientConnInterface) (bool, error) {
-		for {
+		for hasIt := false; ; {
 			theirs, err := apiv1.NewOwnRulesClient(conn).GetOwnRules(ctx, &apiv1.GetOwnRulesRequest{})
-			if err != nil || theirs.InForce().Id >= id {
-				return err == nil, err
+			if hasIt = hasIt || err == nil && theirs.InForce().Id >= id; err != nil || hasIt && !theirs.Fills.IsFilling() {
+				return hasIt, nil
 			}
 			env.Pause(ctx, siblingTimeout/20)
 		}
@@ -32,4 +37,43 @@ func (k *Keeper) awaitSiblings(ctx context.Context, siblings []*risk.NodeRecord,
 		}
 	}
 	return lagging
+}
+
+// fills returns the own rules that wait, and their counters.
+func (k *Keeper) fills() *apiv1.CounterFills {
+	program := k.current.Load().rules.Program
+	if k.Fills == nil || program == nil {
+		return &apiv1.CounterFills{}
+	}
+	fills := k.Fills()
+	fills.WaitingRules = slices.DeleteFunc(fills.WaitingRules, func(id string) bool { return !strings.HasPrefix(id, rules.OwnPrefix) })
+	fills.Counters = slices.DeleteFunc(fills.Counters, func(c *apiv1.CounterFill) bool {
+		isRead := func(h rules.History) bool { return h.Series == c.Name }
+		return !strings.HasPrefix(c.Name, rules.OwnPrefix) && !slices.ContainsFunc(program.Histories(), isRead)
+	})
+	return fills
+}
+
+// awaitFills lets a short history be read before a change is confirmed.
+func (k *Keeper) awaitFills(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, siblingTimeout)
+	defer cancel()
+	for k.fills().IsFilling() && env.Pause(ctx, siblingTimeout/200) {
+	}
+}
+
+// requireCounters returns an error if a sibling cannot compile declared counters. One that is down must not delay an
+// urgent rule.
+func (k *Keeper) requireCounters(ctx context.Context, siblings []*risk.NodeRecord) error {
+	ctx, cancel := context.WithTimeout(ctx, siblingTimeout)
+	defer cancel()
+	statuses, errs := env.CallEach(k.Env, siblings, func(conn grpc.ClientConnInterface) (*apiv1.OwnRulesStatus, error) {
+		return apiv1.NewOwnRulesClient(conn).GetOwnRules(ctx, &apiv1.GetOwnRulesRequest{})
+	})
+	for i, sibling := range siblings {
+		if errs[i] == nil && statuses[i].Fills == nil {
+			return rpcerror.Errorf(problem.WrongState, "counters: your node %s runs a release without declared counters; upgrade it first", sibling.Name)
+		}
+	}
+	return nil
 }

@@ -36,7 +36,7 @@ func (s *Service) newPeerSearch(siblings []*risk.NodeRecord, outcomes []*apiv1.P
 	if len(siblings) == 0 {
 		return search, nil
 	}
-	search.found = decisions.PeerAnswers{Answers: make([][]*apiv1.Decision, len(outcomes)), Faults: map[int]string{}}
+	search.found = decisions.PeerAnswers{Answers: make([][]*apiv1.Decision, len(outcomes)), Refunds: map[int][]*apiv1.Decision{}, Faults: map[int]string{}}
 	var sought []soughtPayment
 	for i, o := range outcomes {
 		if o.TransactionId != "" {
@@ -98,6 +98,9 @@ func (s *peerSearch) fetch(ctx context.Context, sought []soughtPayment, perCall 
 			for i, payment := range response.Found[:min(len(response.Found), len(batch))] {
 				index := batch[i].index
 				s.found.Answers[index] = append(s.found.Answers[index], payment.Answers...)
+				if len(payment.Refunds) > 0 {
+					s.found.Refunds[index] = append(s.found.Refunds[index], payment.Refunds...)
+				}
 				if payment.Error != "" {
 					s.found.Faults[index] = payment.Error
 				}

@@ -48,6 +48,7 @@ type Anonymizer struct{ Secret []byte }
 // requested period.
 func (a Anonymizer) AnonymizeTrial(result *apiv1.TrialResult, fromMillis int64) {
 	result.Examples = nil
+	result.Counters, result.CounterRoom = nil, 0 // the hub learns only whether they fit
 	a.blurCoverage(result.Reach, fromMillis)
 	a.blurCount(result.Passing)
 	a.blurChange(result.Stopped)

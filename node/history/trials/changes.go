@@ -1,7 +1,7 @@
 package trials
 
 import (
-	"math/bits"
+	"math"
 	"slices"
 
 	"github.com/risknet/risknet/risk/payment"
@@ -10,13 +10,24 @@ import (
 
 // ruleChanges holds the rules that can stop payments, and in which two sets differ. Only their facts decide a trial.
 // A changed rule is in both programs. Either is nil if it would have no rules.
-type ruleChanges struct{ added, removed *rules.Program }
+type ruleChanges struct {
+	added, removed *rules.Program
+	reaches        []int64 // of their counters, sorted
+}
 
 func newRuleChanges(active, candidate *rules.Program) ruleChanges {
 	if active == candidate { // a policy is being tried
 		return ruleChanges{}
 	}
-	return ruleChanges{added: rulesNotIn(candidate, active), removed: rulesNotIn(active, candidate)}
+	c := ruleChanges{added: rulesNotIn(candidate, active), removed: rulesNotIn(active, candidate)}
+	for _, p := range c.programs() {
+		for _, h := range p.Histories() {
+			c.reaches = append(c.reaches, h.Reach)
+		}
+	}
+	slices.Sort(c.reaches)
+	c.reaches = slices.Compact(c.reaches)
+	return c
 }
 
 func rulesNotIn(p, other *rules.Program) *rules.Program {
@@ -52,36 +63,16 @@ func (c ruleChanges) neededFacts() *rules.NeededFacts {
 	return needed
 }
 
-const (
-	oneDay = 24 * 60 * minuteMillis
-	// habitReach is how much history a habit is rebuilt from. A node reports a shortage if it remembers less.
-	habitReach = 30 * oneDay
-)
+const oneDay = 24 * 60 * minuteMillis
 
-// windowMillis follows [rules.WindowNames].
-var windowMillis = [rules.Windows]int64{minuteMillis, 10 * minuteMillis, 60 * minuteMillis, oneDay, 7 * oneDay, 30 * oneDay}
+// reach returns how far back the rules look.
+func (c ruleChanges) reach() int64 { return c.longestWindowWithin(math.MaxInt64) }
 
-// reachOf returns how far back the needed counters look, which is zero or one of windowMillis.
-func reachOf(needed *rules.NeededFacts) (millis int64) {
-	if needed.Windows != 0 {
-		millis = windowMillis[bits.Len8(needed.Windows)-1]
-	}
-	switch {
-	case needed.Habits:
-		return max(millis, habitReach)
-	case needed.StolenCardSigns:
-		return max(millis, 7*oneDay)
-	case needed.Today:
-		return max(millis, oneDay)
-	}
-	return millis
-}
-
-// longestWindowWithin rounds a duration down to one of windowMillis, or to zero.
-func longestWindowWithin(millis int64) int64 {
-	for _, window := range slices.Backward(windowMillis[:]) {
-		if window <= millis {
-			return window
+// longestWindowWithin rounds a duration down to the reach of a counter that the rules read, or to zero.
+func (c ruleChanges) longestWindowWithin(millis int64) int64 {
+	for _, reach := range slices.Backward(c.reaches) {
+		if reach <= millis {
+			return reach
 		}
 	}
 	return 0

@@ -42,7 +42,7 @@ func newCounterGaps(nodes []*nodeHistory, countFrom int64, needed *rules.NeededF
 	for _, h := range nodes {
 		g.upcoming = append(g.upcoming, h.survey.GetGaps()...)
 		g.extend(gapKept, h.survey.GetKeptFromMs())
-		if needed.Today || needed.ReadsSetbacks() {
+		if needed.ReadsPaid() || needed.ReadsSetbacks() {
 			g.extend(gapKept, h.survey.GetOutcomesFromMs())
 		}
 		if oldest := h.survey.GetOldestMs(); oldest != 0 && oldest < countFrom {

@@ -18,7 +18,8 @@
 //   - rebuild.go: tries an own set on the merged history of all the institution's nodes
 //   - history.go: serves, reads and merges those histories
 //   - recounter.go, countergaps.go: rebuild the counters, and track where they are incomplete
-//   - coldstart.go: tries new rules with the counters that the nodes have yet to fill
+//   - refill.go: replays the history into the node's own counters, for package fills
+//   - estimate.go: estimates the memory of declared counters
 //   - lowerbounds.go: turns counts into lower bounds if data is missing
 //   - rechecker.go: re-evaluates payments against the current state
 //   - hits.go: counts the payments that each active rule matched

@@ -14,7 +14,7 @@ import (
 // are ignored, because this release's rules cannot refer to them.
 func readFacts(decision *apiv1.Decision, facts *rules.Facts) {
 	facts.Reset()
-	facts.Payment = readPayment(decision.Payment)
+	facts.Payment = ReadPayment(decision.Payment)
 	facts.Payment.Products, facts.Payment.ProductsInUse = decision.Products, decision.ProductsInUse
 	facts.Any.Present = len(decision.Subjects) > 0
 	for _, s := range decision.Subjects {
@@ -40,6 +40,12 @@ func readFacts(decision *apiv1.Decision, facts *rules.Facts) {
 			subjectFacts.Present = true
 			decodeFacts(msg, subjectFacts)
 		}
+	}
+	for _, c := range decision.Counters { // a node stores them in the order of their ids
+		facts.Counters = append(facts.Counters, rules.Reading{
+			ID: c.Id, Name: c.Name, Present: true, Count: c.Count, Amount: c.Amount, Largest: c.Largest, Distinct: c.Distinct,
+			SinceFirst: c.SinceFirst, SinceLast: c.SinceLast, History: c.History,
+		})
 	}
 	if len(decision.Evidence) > 0 {
 		facts.RemoveListings()
@@ -76,8 +82,8 @@ func factsByName(f *rules.Facts, name string) *rules.SubjectFacts {
 	return nil
 }
 
-// readPayment decodes a payment. A missing phase or purpose is left as zero.
-func readPayment(msg *apiv1.Payment) risk.Payment {
+// ReadPayment decodes a payment. A missing phase or purpose is left as zero.
+func ReadPayment(msg *apiv1.Payment) risk.Payment {
 	if msg == nil {
 		return risk.Payment{}
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/risknet/risknet/node/base/wire"
 	"github.com/risknet/risknet/node/history/answers"
 	"github.com/risknet/risknet/node/serving/checklog"
+	"github.com/risknet/risknet/risk"
 )
 
 // SurveyHistory tells a sibling how many checks this node has stored, and which are missing.
@@ -37,12 +38,13 @@ func (s *Service) ReadHistory(_ context.Context, req *apiv1.ReadHistoryRequest) 
 	if s.answers.Archive == nil {
 		return nil, answers.ErrDecisionsOff
 	}
-	page, err := s.answers.Archive.ReadHistory(req, s.Institution())
+	page, err := s.answers.Archive.ReadHistory(req)
 	return page, answers.LookupError(err)
 }
 
 // nodeHistory reads the history of this node or of a sibling.
 type nodeHistory struct {
+	id      risk.ID
 	name    string
 	local   *Service                 // nil for a sibling
 	conn    grpc.ClientConnInterface // nil for this node
@@ -62,10 +64,10 @@ func (s *Service) surveyNodes(ctx context.Context, req *apiv1.SurveyHistoryReque
 	}
 	callCtx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	nodes := []*nodeHistory{{local: s}}
+	nodes := []*nodeHistory{{id: s.ID, local: s}}
 	var group sync.WaitGroup
 	for _, sibling := range siblings {
-		h := &nodeHistory{name: sibling.Name, timeout: timeout}
+		h := &nodeHistory{id: sibling.Node, name: sibling.Name, timeout: timeout}
 		nodes = append(nodes, h)
 		group.Go(func() {
 			if h.conn, h.err = s.Dial(sibling); h.err == nil {
@@ -88,18 +90,17 @@ func (h *nodeHistory) readPage(ctx context.Context, req *apiv1.ReadHistoryReques
 }
 
 // fetch returns one of the node's decisions, or nil.
-func (h *nodeHistory) fetch(ctx context.Context, id string) (d *apiv1.Decision) {
+func (h *nodeHistory) fetch(ctx context.Context, id, institution string) (d *apiv1.Decision) {
 	if h.err != nil {
 		return nil
 	}
-	req := &apiv1.GetDecisionRequest{Id: id, ThisNode: true}
 	if h.local != nil {
-		d, h.err = h.local.answers.GetDecision(ctx, req)
-	} else {
-		ctx, cancel := context.WithTimeout(ctx, h.timeout)
-		defer cancel()
-		d, h.err = apiv1.NewDecisionsClient(h.conn).GetDecision(ctx, req)
+		d, h.err = h.local.answers.Archive.FindWithOutcomes(ctx, id, institution)
+		return d
 	}
+	ctx, cancel := context.WithTimeout(ctx, h.timeout)
+	defer cancel()
+	d, h.err = apiv1.NewDecisionsClient(h.conn).GetDecision(ctx, &apiv1.GetDecisionRequest{Id: id, ThisNode: true, Institution: institution})
 	if status.Code(h.err) == codes.NotFound {
 		h.err = nil
 	}

@@ -30,7 +30,7 @@ type lackingRules struct {
 func (t *Trial) findUntestable(sets answeringSets) uint32 {
 	known, counters := knownFacts{sets: sets}, t.recounter()
 	if counters != nil {
-		known.rebuilt = longestWindowWithin(counters.gaps.completeFor(counters.paidAt))
+		known.rebuilt = t.changes.longestWindowWithin(counters.gaps.completeFor(counters.paidAt))
 	}
 	lacking, ok := t.lackingRules[known]
 	if !ok {
@@ -53,11 +53,11 @@ func (t *Trial) addLackingRules(known knownFacts) (lacking lackingRules) {
 		var untestable []*rules.Rule
 		for _, r := range p.RulesWithUncollectedFacts(collected) {
 			if t.recounter() != nil {
-				needed := p.WithOnly(r.ID).NeededFacts()
-				if reachOf(needed) <= known.rebuilt && (!needed.Products || collected.Products) {
+				rule := p.WithOnly(r.ID)
+				if rule.Reach() <= known.rebuilt && (!rule.NeededFacts().Products || collected.Products) {
 					continue
 				}
-				lacking.reach = max(lacking.reach, reachOf(needed))
+				lacking.reach = max(lacking.reach, rule.Reach())
 			}
 			untestable = append(untestable, r)
 		}
@@ -76,6 +76,7 @@ func (t *Trial) dropUncertainEffects(m *marks) {
 	if m.untestable == 0 || m.gainedDuties() == 0 && !m.isReleased() {
 		return
 	}
+	t.raiseDeclaredCounters()
 	t.keepEffectsAfter(addManyPayments, m) // on their own first, because a rule may read the share of setbacks
 	t.keepEffectsAfter(addManySetbacks, m)
 }
@@ -117,6 +118,18 @@ func addManyPayments(v *rules.Velocity) {
 	v.PaidAmountToday += hugeAmount
 	v.Payments += manyPayments
 	v.Mean, v.Excess = hugeAmount, 0
+}
+
+// raiseDeclaredCounters is like addManyPayments, and gives each counter a first and a last payment.
+func (t *Trial) raiseDeclaredCounters() {
+	t.facts.Counters = t.facts.Counters[:0]
+	for _, c := range t.candidate.program.NeededFacts().Counters {
+		window := c.Window.Millis / 1000
+		t.facts.Counters = append(t.facts.Counters, rules.Reading{
+			ID: c.ID, Present: true, Count: manyPayments, Distinct: manyPayments, Amount: hugeAmount, Largest: hugeAmount,
+			SinceFirst: window, History: window,
+		})
+	}
 }
 
 func addManySetbacks(v *rules.Velocity) {

@@ -13,7 +13,6 @@ import (
 type marks struct {
 	ruleListIndex                 uint32      // index in ruleLists: the active rules that stop the payment
 	candidateRuleListIndex        uint32      // likewise, the candidate rules that add a duty
-	coldRuleListIndex             uint32      // likewise, while their counters fill
 	untestable                    uint32      // position in Trial.untestable, from 1; zero for none
 	example                       uint16      // position in Trial.examples, from 1; zero for none
 	activeAdvice, candidateAdvice risk.Advice // strictest advice under the active and the candidate rule set
@@ -45,7 +44,6 @@ func newRuleListTable() ruleListTable {
 func (p *ruleListTable) mergeMarks(m, next *marks) {
 	m.ruleListIndex = p.union(m.ruleListIndex, next.ruleListIndex)
 	m.candidateRuleListIndex = p.union(m.candidateRuleListIndex, next.candidateRuleListIndex)
-	m.coldRuleListIndex = p.union(m.coldRuleListIndex, next.coldRuleListIndex)
 	m.untestable = cmp.Or(next.untestable, m.untestable)
 	m.example = cmp.Or(next.example, m.example)
 	m.activeAdvice = max(m.activeAdvice, next.activeAdvice)

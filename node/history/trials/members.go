@@ -81,6 +81,7 @@ func addMember(result, answer *apiv1.MembersAnswer, name string) {
 	if coverage.GetPayments().GetPayments() == 0 {
 		coverageOf(result).Quiet++ // the number of members with hardly any payments
 		coverageOf(result).WithoutBrake += coverage.GetWithoutBrake()
+		coverageOf(result).WithoutMemory += coverage.GetWithoutMemory()
 		coverageOf(result).Missing = append(coverageOf(result).Missing, coverage.GetMissing()...)
 		return
 	}

@@ -52,8 +52,8 @@ func (s *Service) ownProgram(set string) *rules.Program {
 	return s.OwnRules.Program(set)
 }
 
-// appendOwnFacts appends the facts that were stored with a decision.
-func appendOwnFacts(facts []risk.Fact, d *apiv1.Decision) []risk.Fact {
+// AppendOwnFacts appends the facts that were stored with a decision.
+func AppendOwnFacts(facts []risk.Fact, d *apiv1.Decision) []risk.Fact {
 	for name, value := range d.OwnFacts {
 		facts = append(facts, risk.Fact{Name: name, Value: value})
 	}
@@ -87,7 +87,6 @@ type ownComparison struct {
 	stored     []risk.Fact
 	read       rules.OwnFacts
 	recounter  *recounter // nil unless counters are being rebuilt
-	coldStart  *coldStart // likewise
 }
 
 func (t *Trial) recounter() *recounter {
@@ -106,7 +105,7 @@ func (s *Service) newOwnTrial(active, candidate *rules.Program, examples int) *T
 
 // prepareOwnSets loads a decision's own facts, and returns its duties without own rules.
 func (t *Trial) prepareOwnSets(d *apiv1.Decision) duty.Fold {
-	t.own.stored = appendOwnFacts(t.own.stored[:0], d)
+	t.own.stored = AppendOwnFacts(t.own.stored[:0], d)
 	t.own.decision = d
 	t.facts.Own = &t.own.read
 	return stored.FoldAnswer(d.Answer, func(r *apiv1.Reason) bool { return !r.Own || r.Rule == risk.ReasonStale })
@@ -125,12 +124,19 @@ func (s *Service) newOwnHits(program *rules.Program) *RuleHitCounter {
 }
 
 func rulesWithSameCondition(program *rules.Program, earlier *rules.Set) map[string]bool {
+	conditionOf := func(set *rules.Set, r *rules.Rule) string {
+		condition := r.When
+		for _, c := range set.CountersOf(r) {
+			condition += c.Definition()
+		}
+		return condition
+	}
 	conditions, same := map[string]string{}, map[string]bool{}
 	for _, r := range earlier.Rules {
-		conditions[r.ID] = r.When
+		conditions[r.ID] = conditionOf(earlier, r)
 	}
 	for _, r := range program.Rules() {
-		same[r.ID] = conditions[r.ID] == r.When
+		same[r.ID] = conditions[r.ID] == conditionOf(program.Set(), r)
 	}
 	return same
 }

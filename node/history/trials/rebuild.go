@@ -107,7 +107,7 @@ func (s *Service) tryOnMergedHistory(ctx context.Context, trial *Trial, req *api
 // prepare surveys the nodes, and chooses the period.
 func (r *rebuild) prepare(ctx context.Context, req *apiv1.TryRulesRequest) (err error) {
 	r.reach = &apiv1.Reach{ToMs: cmp.Or(req.ToMs, r.started.UnixMilli()+1), Institutions: 1, Merged: true}
-	lookBack := reachOf(r.trial.changes.neededFacts()) * 9 / 8 // the windows of a busy subject are that much longer
+	lookBack := r.trial.changes.reach() * 9 / 8 // the windows of a busy subject are that much longer
 	budget := min(maxReplayed, int(max(0, r.limit.Seconds())*replayedPerSecond))
 	survey := &apiv1.SurveyHistoryRequest{FromMs: max(0, req.FromMs-lookBack), ToMs: r.reach.ToMs, Limit: uint32(budget + 2*checklog.ChecksPerMark)}
 	if r.nodes, err = r.surveyNodes(ctx, survey, min(maxCallTime, r.limit/2)); err != nil {
@@ -137,7 +137,6 @@ func (r *rebuild) hasTimeLeft(percent time.Duration) bool {
 }
 
 func (r *rebuild) replayChecks(ctx context.Context) {
-	r.trial.own.coldStart = r.newColdStart()
 	counters := r.newRecounter()
 	r.trial.own.recounter = counters
 	defer func() { r.trial.own.recounter = nil }() // free the counters before the payments are grouped
@@ -157,8 +156,8 @@ func (r *rebuild) replayChecks(ctx context.Context) {
 			counters.gaps.extend(gapNode, record.AtMs)
 		}
 		counters.now = record.AtMs
-		counters.replay.Add(record.Data, count, func(id string) *apiv1.Decision {
-			d := h.fetch(ctx, id)
+		counters.replay.Add(record.Data, count, func(id, institution string) *apiv1.Decision {
+			d := h.fetch(ctx, id, institution)
 			if d == nil && h.err == nil {
 				counters.gaps.extend(gapKept, record.AtMs)
 			}
@@ -201,6 +200,5 @@ func (r *rebuild) result() *apiv1.TrialResult {
 		reach.WithoutBrake = 1
 	}
 	r.trial.changes.markMissingDecisions(result)
-	result.ColdStarts = r.trial.coldStartResults(result.Stopped)
 	return result
 }

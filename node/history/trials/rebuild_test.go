@@ -79,7 +79,7 @@ func newHistoryNode(t *testing.T, sibling *fakeSibling) *historyNode {
 
 func (n *historyNode) Connect(archive *decisions.Archive, checker *check.Checker) {
 	archive.OnReport = func(d *apiv1.Decision, report check.Report) {
-		q := &check.Query{Now: time.UnixMilli(d.AtMs), Payment: readPayment(d.Payment)}
+		q := &check.Query{Now: time.UnixMilli(d.AtMs), Payment: ReadPayment(d.Payment)}
 		q.Subjects, _ = AppendSubjects(nil, d)
 		checker.CountReport(q, report)
 	}

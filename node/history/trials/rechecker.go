@@ -70,7 +70,7 @@ func (r *Rechecker) Answer(decision *apiv1.Decision) (*risk.Verdict, *check.Quer
 	if !restoreQuery(decision, &r.facts, &r.query) || !wasQueryReadable(decision.Answer) || !r.coversAllListings(r.query.Subjects, decision.Answer.Size) || r.mayHaveNewException(decision.AtMs) {
 		return nil, nil, false
 	}
-	r.query.OwnFacts = appendOwnFacts(r.query.OwnFacts[:0], decision)
+	r.query.OwnFacts = AppendOwnFacts(r.query.OwnFacts[:0], decision)
 	v := &r.verdict
 	if err := r.checker.CheckAgain(&r.query, &r.facts, v); err != nil || v.Stale || v.Head.Size < decision.Answer.Size {
 		return nil, nil, false
@@ -81,8 +81,7 @@ func (r *Rechecker) Answer(decision *apiv1.Decision) (*risk.Verdict, *check.Quer
 // dependsOnMissingFacts reports whether a current rule might stop the payment based on counters
 // or own facts that were not recorded at the time.
 func (r *Rechecker) dependsOnMissingFacts(decision *apiv1.Decision) bool {
-	network, own := r.query.Programs(), r.query.OwnPrograms()
-	programs := slices.DeleteFunc(append(network[:], own[:]...), func(p *rules.Program) bool { return p == nil })
+	programs := r.query.Programs()
 	if r.missingFactRules == nil || !slices.Equal(programs, r.programs) {
 		r.programs, r.ownFacts = programs, decidingFacts(programs...)
 		r.missingFactRules = map[answeringSets][]*rules.RulesWithMissingFacts{}

@@ -11,36 +11,30 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// recounter counts stored checks again, with the code that counts live checks and those of a backtest.
-type recounter struct {
+// counting counts stored checks again, with the code that counts live checks and those of a backtest.
+type counting struct {
 	checker *check.Checker
 	replay  *decisions.Replay
-	needed  *rules.NeededFacts
-	gaps    *counterGaps
-	cold    *coldStart
-	now     int64 // the time of the current record
 	paidAt  int64 // the time at which the last check counts
-	checks  int
 
 	query   check.Query
 	verdict risk.Verdict
 }
 
-func (r *rebuild) newRecounter() *recounter {
-	c := &recounter{needed: r.trial.changes.neededFacts(), cold: r.trial.own.coldStart}
-	c.gaps = newCounterGaps(r.nodes, r.plan.countFrom, c.needed)
-	c.checker = r.checker.NewRecounter(r.plan.checks, func() time.Time { return time.UnixMilli(c.now) }, r.trial.changes.programs()...)
-	c.replay = decisions.NewReplay(r.Institution(), r.plan.countFrom, c.needed, func(a *decisions.Archive) { r.Counters.Connect(a, c.checker) })
+func (s *Service) newCounting(checker *check.Checker, from int64, needed *rules.NeededFacts) *counting {
+	c := &counting{checker: checker}
+	c.replay = decisions.NewReplay(s.Institution(), from, needed, func(a *decisions.Archive) { s.Counters.Connect(a, checker) })
 	c.query.FindEarlier = c.replay.FindEarlier
 	return c
 }
 
-// count counts a check with the advice that it got. It adds the counters from before the check to facts, which may be nil.
-func (c *recounter) count(d *apiv1.Decision, facts *rules.Facts) {
+// load sets the query and the verdict of a stored check.
+func (c *counting) load(d *apiv1.Decision) {
 	q, v := &c.query, &c.verdict
-	q.Payment, q.Institution = readPayment(d.Payment), d.Institution
+	q.Payment, q.Institution = ReadPayment(d.Payment), d.Institution
 	q.Now, q.IsPast, q.DecisionID = time.UnixMilli(d.AtMs), stored.IsPast(d), d.Id
 	q.Subjects, _ = AppendSubjects(q.Subjects[:0], d)
+	q.OwnFacts = AppendOwnFacts(q.OwnFacts[:0], d)
 	v.Advice, v.Reasons = parseAdvice(d.Answer.GetAdvice()), v.Reasons[:0]
 	for _, r := range d.Answer.GetReasons() {
 		limit := risk.AmountLimit{Amount: r.GetLimitAmount(), IsSet: r.LimitAmount != nil}
@@ -50,10 +44,31 @@ func (c *recounter) count(d *apiv1.Decision, facts *rules.Facts) {
 	if q.IsPast && q.Payment.Time > 0 {
 		c.paidAt = min(d.AtMs, q.Payment.Time)
 	}
-	c.cold.noteCheck(d, q.Subjects)
+}
+
+// recounter is the counting of a trial. It knows where its counters are incomplete.
+type recounter struct {
+	*counting
+	needed *rules.NeededFacts
+	gaps   *counterGaps
+	now    int64 // the time of the current record
+	checks int
+}
+
+func (r *rebuild) newRecounter() *recounter {
+	c := &recounter{needed: r.trial.changes.neededFacts()}
+	c.gaps = newCounterGaps(r.nodes, r.plan.countFrom, c.needed)
+	checker := r.checker.NewRecounter(r.plan.checks, func() time.Time { return time.UnixMilli(c.now) }, r.trial.changes.programs()...)
+	c.counting = r.newCounting(checker, r.plan.countFrom, c.needed)
+	return c
+}
+
+// count counts a check with the advice that it got. It adds the counters from before the check to facts, which may be nil.
+func (c *recounter) count(d *apiv1.Decision, facts *rules.Facts) {
+	c.load(d)
 	c.gaps.advance(d.AtMs)
-	c.gaps.noteTokenKeys(q, c.needed.Parties)
-	isComplete := c.checker.Recount(q, v, facts)
+	c.gaps.noteTokenKeys(&c.query, c.needed.Parties || len(c.needed.Counters) > 0)
+	isComplete := c.checker.Recount(&c.query, &c.verdict, facts)
 	c.checks++
 	if !isComplete || c.checks%recordsPerStep == 0 && c.checker.FindMemoryShortage() != nil { // only the latter notices lost habits
 		c.gaps.extend(gapMemory, d.AtMs)

@@ -203,6 +203,14 @@ func (s *Service) tryRules(ctx context.Context, asker answers.Requester, req *ap
 	if err != nil {
 		return nil, err
 	}
+	result, err := s.tryCandidate(ctx, asker, candidate, req)
+	if err != nil || asker.OnlyThisNode || asker.Institution != s.Institution() { // a guest must not learn its host's volume
+		return result, err
+	}
+	return result, answers.LookupError(s.addEstimates(ctx, candidate, result))
+}
+
+func (s *Service) tryCandidate(ctx context.Context, asker answers.Requester, candidate candidate, req *apiv1.TryRulesRequest) (*apiv1.TrialResult, error) {
 	if trial := s.rebuildingTrial(candidate, exampleLimit(req)); trial != nil && !asker.OnlyThisNode {
 		return s.tryOnMergedHistory(ctx, trial, req)
 	}

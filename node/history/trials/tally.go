@@ -131,6 +131,7 @@ func mergeReach(dst **apiv1.Reach, src *apiv1.Reach) {
 	r.LeftOut += src.LeftOut
 	r.Institutions += src.Institutions
 	r.WithoutBrake += src.WithoutBrake
+	r.WithoutMemory += src.WithoutMemory
 	r.OutcomesCut = r.OutcomesCut || src.OutcomesCut // time ran out before all outcomes were read
 	r.OutcomesDeleted = r.OutcomesDeleted || src.OutcomesDeleted
 	r.Missing = append(r.Missing, src.Missing...)

@@ -109,9 +109,6 @@ func (t *Trial) Add(decision *apiv1.Decision) error {
 		return nil
 	}
 	m := t.compare(decision)
-	if t.recounter() != nil {
-		m.coldRuleListIndex = t.tryColdStart(decision)
-	}
 	if t.policies == nil {
 		m.untestable = t.findUntestable(setsOf(decision.Answer))
 		t.dropUncertainEffects(&m)
@@ -218,11 +215,6 @@ func (t *Trial) addToResult(result *apiv1.TrialResult, p *markedPayment) {
 	addPayment(result.Reach.Payments, p.key, p.payeeGroup)
 	if !payment.Stops(p.activeAdvice) {
 		addPayment(result.Passing, p.key, p.payeeGroup)
-	}
-	if t.own != nil && t.own.coldStart != nil {
-		for _, rule := range t.ruleLists[t.union(p.coldRuleListIndex, p.candidateRuleListIndex)] {
-			t.own.coldStart.stopped[rule]++
-		}
 	}
 	switch {
 	case p.hasUnknownListings:

@@ -57,6 +57,8 @@ var kinds = []kind{
 	{alarmkind.MessagesDamaged, []string{"holds and warnings were damaged on the disk"}, event},
 	{alarmkind.RulesBraked, []string{"has stopped too many good payments here"}, condition},
 	{alarmkind.CountersFilling, []string{"the memory for payments will run out"}, condition},
+	{alarmkind.CountersMissing, []string{"started without velocity counters"}, condition},
+	{alarmkind.CounterTooLarge, []string{"a declared counter does not fit"}, condition},
 	{alarmkind.PaymentsForgotten, []string{"the memory for payments is full"}, condition},
 	// The anchor is a directory in which the node records its last log position.
 	{alarmkind.DiskFull, []string{"the disk of this node is nearly full", "the disk of this node's anchor is full"}, condition},

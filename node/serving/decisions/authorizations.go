@@ -7,6 +7,7 @@ import (
 	"github.com/risknet/risknet/api/stored"
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/risk/outcome"
+	"github.com/risknet/risknet/risk/payment"
 )
 
 // For a payment's stored result, the newest authorization wins. For the counters, an approval is final. A decline
@@ -29,11 +30,11 @@ func (a *Archive) reportAuthorization(r *outcomeReport) {
 		if !isDecline && isCountedAgain(c, r.Payment.AllChecks()) || !wasApproved && r.isSuperseded(c) {
 			continue
 		}
-		d := shallowCopy(c.Source)
+		d, before := shallowCopy(c.Source), payment.Counted{}
 		if !isNewAttempt {
-			d.AtMs = r.Payment.First().AtMs
+			d.AtMs, before = r.Payment.First().AtMs, r.oldCounted
 		}
-		a.OnAuthorization(d, r.reported.Result)
+		a.OnAuthorization(d, r.reported.Result, before)
 	}
 }
 
@@ -42,7 +43,7 @@ func shallowCopy(d *apiv1.Decision) *apiv1.Decision {
 		Id: d.Id, AtMs: d.AtMs, Institution: d.Institution, Program: d.Program, Node: d.Node, TraceId: d.TraceId,
 		Payment: d.Payment, Subjects: d.Subjects, Answer: d.Answer, Facts: d.Facts, OwnFacts: d.OwnFacts, Evidence: d.Evidence,
 		Products: d.Products, ProductsInUse: d.ProductsInUse, LookUp: d.LookUp, Past: d.Past,
-		Outcomes: d.Outcomes, OutcomesDeleted: d.OutcomesDeleted, OnlyFinding: d.OnlyFinding,
+		Outcomes: d.Outcomes, OutcomesDeleted: d.OutcomesDeleted, OnlyFinding: d.OnlyFinding, Counters: d.Counters,
 	}
 }
 

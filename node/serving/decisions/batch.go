@@ -27,8 +27,8 @@ type outcomeBatch struct {
 	recent    map[*apiv1.PaymentOutcome][]*apiv1.Decision // see [Archive.SearchRecent]
 }
 
-// record records one valid outcome. peers holds the other nodes' answers with its transaction id.
-func (b *outcomeBatch) record(ctx context.Context, o *apiv1.PaymentOutcome, peers []*apiv1.Decision) (result OutcomeResultWithPeers) {
+// record records one valid outcome. peers and peerRefunds hold the other nodes' answers with its transaction id.
+func (b *outcomeBatch) record(ctx context.Context, o *apiv1.PaymentOutcome, peers, peerRefunds []*apiv1.Decision) (result OutcomeResultWithPeers) {
 	if b.lacksPeer && !identifiesPayment(o) {
 		return result
 	}
@@ -42,6 +42,15 @@ func (b *outcomeBatch) record(ctx context.Context, o *apiv1.PaymentOutcome, peer
 	}
 	unlock := b.archive.orderLocks.lock(order)
 	defer unlock()
+	if isRefund(named) {
+		return b.recordForRefund(ctx, o, named)
+	}
+	switch refund := b.findDeclinedRefund(ctx, o, peers, peerRefunds); {
+	case slices.Contains(peerRefunds, refund):
+		return OutcomeResultWithPeers{PeerAnswers: []*apiv1.Decision{refund}}
+	case refund != nil:
+		return b.recordForRefund(ctx, o, refund)
+	}
 	local, assignments, err := b.findPayment(ctx, o, named, b.withForwarded(peers))
 	if err != nil {
 		result.Err = err
@@ -109,7 +118,7 @@ func (b *outcomeBatch) findPayment(ctx context.Context, o *apiv1.PaymentOutcome,
 func (b *outcomeBatch) apply(ctx context.Context, r *outcomeReport, result *OutcomeResultWithPeers) error {
 	now := b.archive.now()
 	o := payment.Outcome{Result: r.result, AtMs: r.timeToStore(now)}
-	r.oldFinding, r.oldFraudSinceMs = r.Payment.Finding(), r.Payment.FraudSinceMs()
+	r.noteBefore()
 	r.added = filter(r.Checks, r.isNewTo)
 	for _, c := range r.added {
 		record := &apiv1.PaymentOutcome{
@@ -166,6 +175,12 @@ type outcomeReport struct {
 	added           []*stored.Check // the checks that lacked the outcome
 	oldFinding      payment.Outcome
 	oldFraudSinceMs int64
+	oldCounted      payment.Counted
+}
+
+// noteBefore must be called before the payment gets the outcome.
+func (r *outcomeReport) noteBefore() {
+	r.oldFinding, r.oldFraudSinceMs, r.oldCounted = r.Payment.Finding(), r.Payment.FraudSinceMs(), r.Payment.Counted()
 }
 
 func (r *outcomeReport) isLocal(c *stored.Check) bool { return slices.Contains(r.local, c.Source) }

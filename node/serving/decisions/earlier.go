@@ -19,13 +19,18 @@ const maxEarlierRecords = 32
 // FindEarlier implements [check.Query.FindEarlier] with the stored answers. It sees the answers from before its
 // first call in a request. The counters recognise later ones themselves.
 func (r *Recorder) FindEarlier(req *RequestState, q *check.Query) (at int64, advice risk.Advice, subjects uint32) {
+	return r.FindEarlierThan(req, q, 0)
+}
+
+// FindEarlierThan is like FindEarlier for a stored check, and sees only the answers before a time. Zero means all.
+func (r *Recorder) FindEarlierThan(req *RequestState, q *check.Query, before int64) (at int64, advice risk.Advice, subjects uint32) {
 	if !r.IsEnabled() {
 		return 0, 0, 0
 	}
 	if req.earlier == nil {
 		req.earlier = openEarlierAnswers(r.logs)
 	}
-	search := earlierSearch{query: q}
+	search := earlierSearch{query: q, before: before}
 	isCrowded := req.earlier.find(TransactionKey(truncate(q.Payment.TransactionID)), &search)
 	if isCrowded {
 		// Terminals repeat their ids. This key also depends on payee and amount, but only the journal's
@@ -85,8 +90,9 @@ func (a *earlierAnswers) find(key uint64, s *earlierSearch) (isCrowded bool) {
 
 // earlierSearch collects the stored answers to one payment.
 type earlierSearch struct {
-	query *check.Query
-	asked *stored.Check // the query; nil until a record needs it
+	query  *check.Query
+	before int64         // later answers are ignored, unless it is 0
+	asked  *stored.Check // the query; nil until a record needs it
 
 	at       int64 // when the payment was counted; 0 until an answer is found
 	advice   risk.Advice
@@ -97,6 +103,9 @@ func (s *earlierSearch) isComplete() bool { return s.subjects == 1<<len(s.query.
 
 // add notes a record if it is an answer to the payment.
 func (s *earlierSearch) add(checkedAt int64, record []byte) {
+	if s.before != 0 && checkedAt >= s.before {
+		return
+	}
 	d := s.decode(record)
 	if d == nil || d.Institution != s.query.Institution {
 		return

@@ -120,6 +120,22 @@ func (e *encoder) writeDecision(caller *identity.Identity, q *check.Query, answe
 	for i := range facts.Evidence() {
 		e.writeEvidence(&facts.Evidence()[i])
 	}
+	for i := range facts.Counters {
+		e.writeCounter(&facts.Counters[i])
+	}
+}
+
+func (e *encoder) writeCounter(c *rules.Reading) {
+	if !c.Present {
+		return
+	}
+	start := e.beginMessage(20)
+	e.writeText(1, c.Name)
+	e.writeNumber(2, c.ID)
+	for i, value := range [...]int64{c.Count, c.Amount, c.Largest, c.Distinct, c.SinceFirst, c.SinceLast, c.History} {
+		e.writeNumber(protowire.Number(3+i), uint64(value))
+	}
+	e.endMessage(start)
 }
 
 func (e *encoder) writeEvidence(evidence *rules.Evidence) {

@@ -103,14 +103,13 @@ func (p historyPart) findPageEnd(from, to int64) (int64, error) {
 	return to, err
 }
 
-// ReadHistory returns the first page of a period. It may include records of the node's guests, which a [Replay] skips.
-func (a *Archive) ReadHistory(req *apiv1.ReadHistoryRequest, institution string) (page *apiv1.HistoryPage, err error) {
+// ReadHistory returns the first page of a period. It includes the records of the node's guests.
+func (a *Archive) ReadHistory(req *apiv1.ReadHistoryRequest) (page *apiv1.HistoryPage, err error) {
 	cores.BeginWork()
 	defer cores.EndWork()
 	var parts []historyPart
 	if !req.OnlyOutcomes {
-		name := []byte(institution)
-		isCheck := func(record []byte) bool { return mayBeCheckOf(name, record) }
+		isCheck := func(record []byte) bool { return mayBeCheckOf(nil, record) }
 		parts = []historyPart{{a.logs.Allowed, math.MaxInt64, isCheck}, {a.logs.Advised, math.MaxInt64, isCheck}}
 	}
 	parts = append(parts, historyPart{a.logs.Outcomes, math.MaxInt64, checklog.IsOutcome}, historyPart{a.logs.Findings, a.OutcomesSince(), checklog.IsOutcome})
@@ -133,4 +132,17 @@ func (a *Archive) ReadHistory(req *apiv1.ReadHistoryRequest, institution string)
 	}
 	slices.SortStableFunc(page.Records, checklog.CompareRecords)
 	return page, nil
+}
+
+// FindWithOutcomes returns a decision of the history, or nil.
+func (a *Archive) FindWithOutcomes(ctx context.Context, decisionID, institution string) (*apiv1.Decision, error) {
+	id, err := ParseID(decisionID)
+	if err != nil {
+		return nil, err
+	}
+	d, err := a.findByID(ctx, id, institution)
+	if d == nil {
+		return nil, err
+	}
+	return d, a.addOutcomes(ctx, d)
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/risknet/risknet/internal/sys/cores"
 	"github.com/risknet/risknet/node/base/recordlog"
 	"github.com/risknet/risknet/node/serving/checklog"
+	"github.com/risknet/risknet/risk/payment"
 )
 
 // Archive searches the decisions stored on one node. A decision is the answer to a check, together
@@ -45,7 +46,7 @@ type Archive struct {
 	// tell the attempts of an order apart. An approval is always passed on, and ends its attempt: a later
 	// check keeps its own AtMs, and only such a check can still be declined. An approval skips an answer
 	// that the last one merely repeats, here and in OnNewOutcomes. The callback must not change d.
-	OnAuthorization func(d *apiv1.Decision, result string)
+	OnAuthorization func(d *apiv1.Decision, result string, before payment.Counted)
 	// OnReport, if not nil, is called for a new decline or fraud, and for the withdrawal of a fraud.
 	OnReport func(d *apiv1.Decision, report check.Report)
 	// OnNewOutcomes, if not nil, is called after a batch of outcomes, with this node's decisions that the batch has

@@ -103,9 +103,10 @@ func (a *Archive) Report(ctx context.Context, outcomes []*apiv1.PaymentOutcome, 
 // PeerAnswers holds the answers that the institution's other nodes stored for the payments in a
 // list of outcomes.
 type PeerAnswers struct {
-	Answers      [][]*apiv1.Decision // by index of the outcome; nil if there are no other nodes
-	Faults       map[int]string      // error messages from other nodes, by index of the outcome
-	IsIncomplete bool                // at least one node has not sent its answers
+	Answers      [][]*apiv1.Decision       // by index of the outcome; nil if there are no other nodes
+	Refunds      map[int][]*apiv1.Decision // likewise
+	Faults       map[int]string            // error messages from other nodes, by index of the outcome
+	IsIncomplete bool                      // at least one node has not sent its answers
 
 	recent map[*apiv1.PaymentOutcome][]*apiv1.Decision // this node's answers; see [Archive.SearchRecent]
 }
@@ -134,7 +135,7 @@ func (a *Archive) ReportWithPeers(ctx context.Context, outcomes []*apiv1.Payment
 		case peerAnswers.Faults[i] != "":
 			results[i].Err = errors.New(peerAnswers.Faults[i])
 		default:
-			results[i] = batch.record(ctx, o, peerAnswers.Of(i))
+			results[i] = batch.record(ctx, o, peerAnswers.Of(i), peerAnswers.Refunds[i])
 		}
 		if ctx.Err() != nil {
 			return nil, ctx.Err()

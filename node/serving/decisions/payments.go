@@ -3,6 +3,7 @@ package decisions
 import (
 	"cmp"
 	"context"
+	"slices"
 
 	"github.com/risknet/risknet/api/stored"
 	apiv1 "github.com/risknet/risknet/api/v1"
@@ -28,8 +29,6 @@ func (a *Archive) findNamedAnswer(ctx context.Context, gaps gapReader, decisionI
 		return nil, err
 	case d == nil:
 		return nil, a.notFoundError(ctx, gaps, id.Time(), i18n.Textf("decision_id: no decision was found with this id"))
-	case d.Payment.GetRefund():
-		return nil, problem.Errorf("decision_id: this decision is for a refund, which cannot have an outcome; specify the original payment's decision id or transaction id")
 	case d.LookUp:
 		return nil, problem.Errorf("decision_id: this decision is for a look-up, not a payment; specify the payment's decision id or transaction id")
 	}
@@ -90,19 +89,28 @@ func (a *Archive) withOutcomes(ctx context.Context, answers []*apiv1.Decision, s
 
 // findByTransaction returns the answers with a transaction id since from, within the last maxPaymentAgeMillis.
 func (a *Archive) findByTransaction(ctx context.Context, transactionID, institution string, from int64) ([]*apiv1.Decision, error) {
+	answers, _, err := a.findWithRefunds(ctx, transactionID, institution, from)
+	return answers, err
+}
+
+// findWithRefunds is like findByTransaction, and also returns the refunds.
+func (a *Archive) findWithRefunds(ctx context.Context, transactionID, institution string, from int64) (answers, refunds []*apiv1.Decision, err error) {
 	if token.IsMissingNumber(transactionID) {
-		return nil, problem.Errorf("transaction_id: %q is a placeholder, so it does not identify a payment; specify the decision_id instead", transactionID)
+		return nil, nil, problem.Errorf("transaction_id: %q is a placeholder, so it does not identify a payment; specify the decision_id instead", transactionID)
 	}
-	f, err := ParseFilter(&apiv1.ListDecisionsRequest{TransactionId: transactionID, FromMs: max(from, a.now()-maxPaymentAgeMillis)}, institution)
+	f, err := ParseFilter(&apiv1.ListDecisionsRequest{TransactionId: transactionID, FromMs: max(from, a.now()-maxPaymentAgeMillis), WithRefunds: true}, institution)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	s := &search{Filter: f, archive: a, logs: []*recordlog.Log{a.logs.Advised, a.logs.Allowed}}
 	isComplete, err := s.findByTransactionID(ctx)
 	if err == nil && !isComplete {
 		err = problem.Errorf("transaction_id: at least %d decisions have the transaction id %q, so it does not identify a payment; specify the decision_id instead", maxRecordsPerKey, transactionID)
 	}
-	return s.found, err
+	if !slices.ContainsFunc(s.found, isRefund) {
+		return s.found, nil, err
+	}
+	return slices.DeleteFunc(slices.Clone(s.found), isRefund), filter(s.found, isRefund), err
 }
 
 func noDecisionText(o *apiv1.PaymentOutcome) i18n.Text {
@@ -146,8 +154,11 @@ func (a *Archive) FindPaymentsSince(ctx context.Context, transactionIDs []string
 	results, answerCount := make([]*apiv1.FoundPayments, len(transactionIDs)), 0
 	for i, transactionID := range transactionIDs {
 		results[i] = &apiv1.FoundPayments{}
-		answers, err := a.findWithOutcomes(ctx, transactionID, institution, nil, from[i])
-		switch answerCount += len(answers); {
+		answers, refunds, err := a.findWithRefunds(ctx, transactionID, institution, from[i])
+		if err == nil {
+			answers, err = a.withOutcomes(ctx, answers, nil)
+		}
+		switch answerCount += len(answers) + len(refunds); {
 		case ctx.Err() != nil:
 			return nil, ctx.Err()
 		case err == nil && answerCount > maxFoundAnswers:
@@ -159,6 +170,9 @@ func (a *Archive) FindPaymentsSince(ctx context.Context, transactionIDs []string
 		}
 		for _, d := range answers {
 			results[i].Answers = append(results[i].Answers, summaryForPeer(d))
+		}
+		for _, d := range refunds {
+			results[i].Refunds = append(results[i].Refunds, summaryForPeer(d))
 		}
 	}
 	return results, nil

@@ -56,7 +56,7 @@ func TestOutcomeGoesToThePaymentAndNotToItsRefund(t *testing.T) {
 	if count, err := node.report(t, &apiv1.PaymentOutcome{TransactionId: "T-1", Result: "charged_back"}); count != 1 || err != nil || blamed != payment {
 		t.Errorf("the outcome went to %d answers, last to %q, want only %q: %v", count, blamed, payment, err)
 	}
-	if count, err := node.report(t, &apiv1.PaymentOutcome{DecisionId: refund, Result: "declined"}); count != 0 || err == nil {
+	if count, err := node.report(t, &apiv1.PaymentOutcome{DecisionId: refund, Result: "approved"}); count != 0 || err == nil {
 		t.Errorf("the refund took an outcome: %d, %v", count, err)
 	}
 	found, err := node.FindPayments(t.Context(), []string{"T-1"}, "acme")
@@ -104,5 +104,22 @@ func TestPastRefundRepeatsOnlyARefund(t *testing.T) {
 			t.Errorf("%s: got the time %d", name, at)
 		}
 		recorder.End(&req)
+	}
+}
+
+func TestDeclineAfterARefundIsStoredWithTheRefund(t *testing.T) {
+	for atMs, wantRefund := range map[int64]bool{0: true, startTime + 5000: true, startTime + 500: false} {
+		node, payment, refund := newRefundedPayment(t)
+		for range 2 {
+			results, err := node.Report(t.Context(), []*apiv1.PaymentOutcome{{TransactionId: "T-1", Result: "declined", AtMs: atMs}}, "acme")
+			if err != nil || results[0].Err != nil || results[0].Decisions != 1 {
+				t.Fatal(results, err)
+			}
+		}
+		for _, d := range node.list(t, &apiv1.ListDecisionsRequest{WithRefunds: true}).Decisions {
+			if isDeclined := d.Id == refund && wantRefund || d.Id == payment && !wantRefund; isDeclined != (len(d.Outcomes) == 1) || len(d.Outcomes) > 1 {
+				t.Errorf("time %d, refund %t: got %v", atMs, d.Payment.Refund, d.Outcomes)
+			}
+		}
 	}
 }

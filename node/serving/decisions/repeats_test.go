@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/risk/payment"
 )
 
 func TestApprovalSkipsOnlyACheckThatTheLastOneRepeats(t *testing.T) {
@@ -23,7 +24,7 @@ func TestApprovalSkipsOnlyACheckThatTheLastOneRepeats(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			node := openNode(t, t.TempDir(), Options{Bytes: 1 << 30})
 			var counted, verified, ids []string
-			node.OnAuthorization = func(d *apiv1.Decision, _ string) {
+			node.OnAuthorization = func(d *apiv1.Decision, _ string, _ payment.Counted) {
 				if counted = append(counted, d.Payment.Phase); d.AtMs != startTime-200 {
 					t.Errorf("the check %s has the time %d, want that of the first check", d.Payment.Phase, d.AtMs)
 				}

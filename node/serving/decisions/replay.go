@@ -21,6 +21,11 @@ import (
 // Applying an outcome costs several times as much as counting a check, and most outcomes change no counter: they
 // matter only if their transaction id is checked again. Such an outcome waits for that check.
 type Replay struct {
+	// WithGuests includes the records of all institutions. StartsAt is the time of the first record, if the
+	// authorizations of earlier checks matter. Set both before the first record.
+	WithGuests bool
+	StartsAt   int64
+
 	callbacks   Archive
 	institution string
 	from        int64
@@ -61,18 +66,18 @@ func NewReplay(institution string, from int64, needed *rules.NeededFacts, connec
 
 // Add processes the next record, and may keep it. If it is a check or a refund, Add passes it to count. If it is an
 // outcome, Add may call fetch, which returns a decision of the record's node with its outcomes, or nil.
-func (r *Replay) Add(record []byte, count func(*apiv1.Decision), fetch func(id string) *apiv1.Decision) {
+func (r *Replay) Add(record []byte, count func(*apiv1.Decision), fetch func(id, institution string) *apiv1.Decision) {
 	if o, institution := checklog.ReadOutcome(record); o != nil {
-		if institution == "" || institution == r.institution {
-			r.addOutcome(o, fetch)
+		if institution = cmp.Or(institution, r.institution); r.WithGuests || institution == r.institution {
+			r.addOutcome(o, institution, fetch)
 		}
 		return
 	}
 	d := r.callbacks.decodeAnyCheck(record)
-	if d == nil || d.Institution != r.institution || d.Payment == nil {
+	if d == nil || d.Institution != r.institution && !r.WithGuests || d.Payment == nil {
 		return
 	}
-	key := orderKey(d.Payment.TransactionId, d.Id)
+	key := orderKey(d.Institution, d.Payment.TransactionId, d.Id)
 	order := r.touchOrder(key)
 	r.applyWaiting(order)
 	count(d)
@@ -85,7 +90,7 @@ func (r *Replay) Add(record []byte, count func(*apiv1.Decision), fetch func(id s
 // FindEarlier implements [check.Query.FindEarlier] with the recent checks. Call it from Add's count.
 func (r *Replay) FindEarlier(q *check.Query) (at int64, advice risk.Advice, subjects uint32) {
 	search := earlierSearch{query: q}
-	if order := r.recent[TransactionKey(q.Payment.TransactionID)]; order != nil {
+	if order := r.recent[orderKey(q.Institution, q.Payment.TransactionID, "")]; order != nil {
 		for _, c := range order.checks {
 			search.add(c.at, c.record)
 		}
@@ -93,9 +98,9 @@ func (r *Replay) FindEarlier(q *check.Query) (at int64, advice risk.Advice, subj
 	return search.at, search.advice, search.subjects
 }
 
-func orderKey(transactionID, decisionID string) uint64 {
+func orderKey(institution, transactionID, decisionID string) uint64 {
 	if key := IdentifyingTransactionKey(transactionID); key != 0 {
-		return key
+		return key ^ hashKey('i', institution)
 	}
 	return hashKey(kindDecision, decisionID)
 }
@@ -134,14 +139,14 @@ func (order *replayedOrder) indexOf(decisionID string) int {
 	return slices.IndexFunc(order.checks, func(c replayedCheck) bool { return c.id == decisionID })
 }
 
-func (r *Replay) addOutcome(o *apiv1.PaymentOutcome, fetch func(id string) *apiv1.Decision) {
+func (r *Replay) addOutcome(o *apiv1.PaymentOutcome, institution string, fetch func(id, institution string) *apiv1.Decision) {
 	result := outcome.Parse(o.Result)
 	id, err := ParseID(o.DecisionId)
 	if err != nil || result == outcome.None || result.IsAuthorization() && id.Time() < r.from {
 		return
 	}
-	key := orderKey(o.TransactionId, o.DecisionId)
-	if r.isNeededSetback(result) {
+	key := orderKey(institution, o.TransactionId, o.DecisionId)
+	if r.isNeededSetback(result) || result == outcome.Approved && id.Time() < r.StartsAt { // that check may have been stopped
 		r.troubled[key] = true
 	}
 	order := cmp.Or(r.recent[key], r.older[key])
@@ -155,7 +160,7 @@ func (r *Replay) addOutcome(o *apiv1.PaymentOutcome, fetch func(id string) *apiv
 		r.applyWaiting(order)
 	}
 	if order.indexOf(o.DecisionId) < 0 {
-		c, ok := checkBefore(o, fetch(o.DecisionId))
+		c, ok := checkBefore(o, fetch(o.DecisionId, institution))
 		if !ok {
 			return
 		}
@@ -168,7 +173,7 @@ func (r *Replay) addOutcome(o *apiv1.PaymentOutcome, fetch func(id string) *apiv
 // isNeededSetback reports whether a result changes a needed counter of a payment that has passed.
 func (r *Replay) isNeededSetback(result outcome.Result) bool {
 	if result == outcome.Declined {
-		return r.needed.ReadsSetbacks() || r.needed.Today
+		return r.needed.ReadsSetbacks() || r.needed.ReadsPaid()
 	}
 	return result.IsFraud() && (r.needed.ReadsSetbacks() || r.needed.Habits || r.needed.StolenCardSigns)
 }
@@ -211,7 +216,7 @@ func (r *Replay) apply(order *replayedOrder, o *apiv1.PaymentOutcome) {
 		return
 	}
 	report := &outcomeReport{assignment: assignToDecision(o, named, all), reported: o, result: outcome.Parse(o.Result), local: all}
-	report.oldFinding, report.oldFraudSinceMs = report.Payment.Finding(), report.Payment.FraudSinceMs()
+	report.noteBefore()
 	report.added = report.Checks
 	o.PaidFromMs = 0
 	if isAboutLaterCheck(o, report.Payment, report.Checks[0]) {

@@ -44,7 +44,7 @@ A gap is a time range with missing records. The exporter's alarm reports one of 
 var columnTypes = map[string]string{
 	"string": "text", "bool": "boolean", "int32": "32-bit integer", "int64": "64-bit integer",
 	"time.Time": "time", "*time.Time": "time", "[]string": "list of text values", "[]int32": "list of 32-bit integers",
-	"map[string]string": "map of text values", "[]Subject": "list of [subjects](#subjects)",
+	"map[string]string": "map of text values", "map[string]int64": "map of integers", "[]Subject": "list of [subjects](#subjects)",
 }
 
 func TestPageOfTheWarehouseIsUpToDate(t *testing.T) {

@@ -43,11 +43,11 @@ const sampleRows = `{"Decisions":[
 "listing_advice":"limit","risk_codes":[12],"reporters":2,"facts":{"score":"7"},"subjects":[
 {"role":"payer","kind":"email","epoch":2,"token":"02","prefix":0},{"role":"payer","kind":"email","epoch":1,"token":"01","prefix":0},
 {"role":"other","kind":"ip","epoch":2,"token":"04","prefix":32},{"role":"payer","kind":"card","epoch":0,"token":"","prefix":0}],
-"trace_id":""},
+"trace_id":"","counters":{}},
 {"id":"d2","time":"2027-01-01T00:00:00.000Z","node":"","program":"","transaction_id":"","payment_time":null,"amount":0,
 "currency":"","channel":"","scene":"","mcc":"","country":"","payer_country":"","phase":"","purpose":"","refund":false,
 "advice":"allow","network_advice":"allow","settlement":"","enforced":false,"stale":false,"rules_version":0,"own_rule_set":"",
-"rules":[],"shadow_rules":[],"listing_advice":"","risk_codes":[],"reporters":0,"facts":{},"subjects":[],"trace_id":""}],
+"rules":[],"shadow_rules":[],"listing_advice":"","risk_codes":[],"reporters":0,"facts":{},"subjects":[],"trace_id":"","counters":{}}],
 "Outcomes":[{"id":"o1","recorded_at":"2027-01-01T00:00:00.000Z","time":"1970-01-01T00:00:01.000Z","node":"n1","decision_id":"d1",
 "transaction_id":"","result":"approved"}]}`
 

@@ -78,6 +78,8 @@ type Decision struct {
 	Subjects []Subject `json:"subjects" parquet:"subjects,list"`
 	// The trace id from the check's `traceparent` header.
 	TraceID string `json:"trace_id" parquet:"trace_id"`
+	// The values of the [declared counters](../hub/declared.md) that the rules saw, by names such as `own/near_limit.count`.
+	Counters map[string]int64 `json:"counters" parquet:"counters"`
 }
 
 // Subject is one of a payment's identifiers, hashed with one token key.

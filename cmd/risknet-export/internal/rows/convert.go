@@ -49,7 +49,7 @@ func decisionOf(d *apiv1.Decision) Decision {
 		RulesVersion: int64(answer.GetRulesVersion()), OwnRuleSet: answer.GetOwnRules(),
 		Reporters: int32(answer.GetReporters()), ShadowRules: append([]string{}, answer.GetShadow()...),
 
-		Rules: []string{}, RiskCodes: []int32{}, Facts: d.OwnFacts, Subjects: make([]Subject, 0, len(d.Subjects)),
+		Rules: []string{}, RiskCodes: []int32{}, Facts: d.OwnFacts, Counters: d.CounterValues(), Subjects: make([]Subject, 0, len(d.Subjects)),
 	}
 	if at := payment.GetTimeMs(); at != 0 {
 		row.PaymentTime = new(timeOf(at))

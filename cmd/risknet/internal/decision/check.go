@@ -36,7 +36,8 @@ its other subjects already stop the payment. Use --no-subjects to accept rows wi
 without a payee.
 
 Rows with a transaction id count as payments, each at its own time, so they affect the decisions on
-later checks. Other rows change no counter. Rows older than 30 days change only the usual amounts.
+later checks. Other rows change no counter. Rows older than 30 days change only the usual amounts,
+and declared counters with a longer window.
 A row does not count again while the node stores a decision on that payment. To backtest rules
 without changing anything, use "risknet replay FILE".`,
 		Example: "  risknet check --subject ip=203.0.113.9 --subject payee.account=0102/6222 --amount 500000 --currency CNY\n" +

@@ -46,6 +46,7 @@ type decisionJSON struct {
 	Answer          apiv1.Answer         `json:"answer"`
 	Facts           []factsJSON          `json:"facts"`
 	OwnFacts        map[string]string    `json:"own_facts,omitempty"` // empty if missing or unreadable
+	Counters        map[string]int64     `json:"counters,omitempty"`  // the declared ones, such as own/near_limit.count
 	TraceID         string               `json:"trace_id,omitempty"`
 	IsLookUp        bool                 `json:"look_up,omitempty"`
 	IsOnlyFinding   bool                 `json:"only_finding,omitempty"`
@@ -114,6 +115,7 @@ func newDecisionJSON(d *apiv1.Decision) decisionJSON {
 		Answer:   apiv1.AnswerOf(cmp.Or(d.Answer, &apiv1.CheckResponse{})),
 		Facts:    []factsJSON{},
 		OwnFacts: d.OwnFacts,
+		Counters: d.CounterValues(),
 		TraceID:  d.TraceId,
 		Outcomes: []outcomeJSON{},
 	}
@@ -192,6 +194,9 @@ func printDecision(w io.Writer, d *apiv1.Decision, conditions map[string]string)
 	printRules(w, out.Answer, conditions)
 	if len(d.OwnFacts) > 0 {
 		cli.Printf(w, "own facts: %s\n", explain.OwnFacts(d))
+	}
+	for _, c := range d.Counters {
+		cli.Printf(w, "counter %s: %s\n", c.Name, explain.CounterReading(c))
 	}
 	if len(out.Facts) > 0 {
 		fmt.Fprintln(w, cli.Tr("facts used by the rules, in addition to the payment's fields:"))

@@ -10,6 +10,7 @@ import (
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/sys/wallclock"
+	"github.com/risknet/risknet/jobs/explain"
 	"github.com/risknet/risknet/jobs/usecase"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
@@ -37,9 +38,19 @@ func (o *ownCommand) apply(plan *usecase.OwnRulesPlan, question string) error {
 	if err := cli.Confirm(o.cmd, isSet(o.cmd, "yes"), "%s", question); err != nil {
 		return err
 	}
+	plan.OnFilling = func(fills *apiv1.CounterFills) {
+		for _, c := range fills.Counters {
+			if c.State == apiv1.CounterFilling {
+				cli.Note(o.cmd, "counter %s is being filled from the stored decisions (%d%%)", c.Name, c.Percent)
+			}
+		}
+	}
 	status, warnings, err := plan.Apply(o.cmd.Context(), o.node)
 	o.status = status
 	shared.NoteWarnings(o.cmd, warnings)
+	for _, text := range explain.Fills(status.GetFills()) {
+		cli.Note(o.cmd, "%s", text)
+	}
 	return err
 }
 
@@ -62,7 +73,9 @@ func (o *ownCommand) activate(plan *usecase.OwnRulesPlan, question string) (ownP
 			cli.Note(o.cmd, "warning: rule %s remains rolled back by the brake; change the rule, or run risknet rules brake off --here", rule.Rule)
 		}
 	}
-	return newOwnPublicationJSON(o.status.InForce(), "active"), nil
+	out := newOwnPublicationJSON(o.status.InForce(), "active")
+	out.WaitingRules = o.status.Fills.GetWaitingRules()
+	return out, nil
 }
 
 func (p ownPublicationJSON) print(w io.Writer) {
@@ -71,6 +84,9 @@ func (p ownPublicationJSON) print(w io.Writer) {
 		return
 	}
 	cli.Printf(w, "own rule set %s is in force (%s)\n", p.Set, i18n.Count(int(p.Rules), "rule"))
+	if len(p.WaitingRules) > 0 {
+		cli.Printf(w, "not in force yet: %s; see risknet status\n", explain.RuleList(p.WaitingRules))
+	}
 }
 
 func addOwnStopLimitFlag(cmd *cobra.Command) {

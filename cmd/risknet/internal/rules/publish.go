@@ -198,7 +198,8 @@ type mergedRulesJSON struct {
 	Before   uint32   `json:"before"` // version that the rules were added to
 	Added    []string `json:"added"`
 	Replaced []string `json:"replaced"`
-	Source   string   `json:"source,omitempty"` // full text of the new set; only with --dry-run
+	Counters []string `json:"counters,omitempty"` // those that are new or changed
+	Source   string   `json:"source,omitempty"`   // full text of the new set; only with --dry-run
 }
 
 func newRulesAddCommand() *cobra.Command {
@@ -245,7 +246,7 @@ and change nothing.`,
 			return cli.Emit(cmd, out, func(w io.Writer) { _, _ = w.Write(source) })
 		}
 		out.Source = ""
-		if len(out.Added)+len(out.Replaced) == 0 {
+		if len(out.Added)+len(out.Replaced)+len(out.Counters) == 0 {
 			out.Version, out.State = out.Before, "active"
 			return cli.Emit(cmd, out, func(w io.Writer) {
 				cli.Printf(w, "rule set %d already contains these rules\n", out.Before)
@@ -315,7 +316,7 @@ func mergeWithActive(cmd *cobra.Command, path string, addition []byte) (mergedRu
 	out.Hash = after.Hash().String()
 	out.Rules = len(after.Rules())
 	out.Added = append(out.Added, merged.Added...)
-	out.Replaced = append(out.Replaced, merged.Replaced...)
+	out.Replaced, out.Counters = append(out.Replaced, merged.Replaced...), merged.Counters
 	oldWarnings := before.Warnings()
 	for _, warning := range after.Warnings() {
 		if !slices.ContainsFunc(oldWarnings, func(o rules.Warning) bool {

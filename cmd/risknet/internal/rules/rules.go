@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
@@ -258,7 +259,7 @@ func runTestFile(program *rules.Program, path string) ([]rules.Result, error) {
 			return nil, problem.Errorf("tests: %w; specify a readable test file", err)
 		}
 	}
-	results, err := rules.RunTests(program, source)
+	results, err := rules.RunTests(program, source, check.CountStory)
 	return results, rules.InFile(err, path)
 }
 

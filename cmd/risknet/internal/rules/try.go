@@ -53,7 +53,7 @@ JSON: {"from","to","payments","left_out","institutions","quiet","missing","cut",
   stopped        payments that only the new set stops
   released       payments that only the set in force stops
   blind          for each rule, the payments for which a counter such as payer.count_1h had no data yet
-  cold_starts    own rules that stop more on activation, because their counters start from zero
+  counter_bytes  for each declared counter, the memory that it will need at one node
   incomplete     beside a count: at_least or unknown, if decisions or counters were missing
 "stopped" and "released" each contain "payments", "few" (the number of members that answered "few"),
 a count for each outcome, and the lists by_rule, by_advice, by_channel and by_amount.`,
@@ -213,10 +213,8 @@ func runTrialOnLastDay(cmd *cobra.Command, hash risk.Hash, req *apiv1.TryRulesRe
 	out.Text = text.String()
 	cli.Note(cmd, "trial: %s", text)
 	if err == nil {
-		warnings := usecase.ColdStartWarnings(trial.result)
-		shared.NoteWarnings(cmd, warnings)
-		for _, warning := range warnings {
-			out.Text += "; " + warning.Text.String()
+		for _, memory := range explain.CounterMemory(trial.result) {
+			cli.Note(cmd, "%s", memory)
 		}
 	}
 	return out

@@ -53,13 +53,6 @@ type trialExampleJSON struct {
 	atMs int64
 }
 
-// coldStartJSON is a rule that stops more payments on activation than with full counters.
-type coldStartJSON struct {
-	Rule     string   `json:"rule"`
-	Counters []string `json:"counters"`
-	Payments uint64   `json:"payments"`
-}
-
 type trialJSON struct {
 	shared.CoverageJSON
 	InForce          uint32              `json:"in_force"` // version of the active rule set
@@ -71,7 +64,7 @@ type trialJSON struct {
 	Unknown          *shared.CountJSON   `json:"unknown,omitempty"` // for `policy try`: payments without a result
 	Examples         []trialExampleJSON  `json:"examples"`
 	BeforeFacts      uint64              `json:"before_facts,omitempty"` // for an own set: payments that were left out
-	ColdStarts       []coldStartJSON     `json:"cold_starts,omitempty"`
+	CounterBytes     map[string]int64    `json:"counter_bytes,omitempty"`
 
 	ShadowRules usecase.ShadowRules `json:"shadow_rules,omitempty"`
 	ShadowTrial *trialJSON          `json:"shadow_trial,omitempty"` // as if ShadowRules were enforced
@@ -133,8 +126,9 @@ func newTrialJSON(r *apiv1.TrialResult) *trialJSON {
 	if r.Unknown != nil {
 		out.Unknown = new(shared.NewCountJSON(r.Unknown))
 	}
-	for _, cold := range r.ColdStarts {
-		out.ColdStarts = append(out.ColdStarts, coldStartJSON{cold.Rule, cold.Counters, cold.Payments})
+	out.CounterBytes = map[string]int64{}
+	for _, c := range r.Counters {
+		out.CounterBytes[c.Name] = c.Bytes
 	}
 	for _, e := range r.Examples {
 		out.Examples = append(out.Examples, trialExampleJSON{
@@ -156,7 +150,7 @@ func (t *trialJSON) printWithShadowTrial(w io.Writer) {
 		t.print(w)
 		return
 	}
-	if none := (shared.CountJSON{}); t.Stopped.CountJSON != none || t.NewlyAllowed.CountJSON != none || len(t.ColdStarts) > 0 {
+	if none := (shared.CountJSON{}); t.Stopped.CountJSON != none || t.NewlyAllowed.CountJSON != none {
 		t.print(w)
 		fmt.Fprintln(w)
 	}
@@ -172,6 +166,9 @@ func (t *trialJSON) print(w io.Writer) {
 	if warning := explain.WithheldWarning(t.result); warning.String() != "" {
 		cli.Printf(w, "%s\n", warning)
 	}
+	for _, memory := range explain.CounterMemory(t.result) {
+		cli.Printf(w, "%s\n", memory)
+	}
 	if t.Institutions == 0 {
 		return
 	}
@@ -180,9 +177,6 @@ func (t *trialJSON) print(w io.Writer) {
 	}
 	cli.Printf(w, "%s\n", explain.NewlyStopped(t.result))
 	cli.Printf(w, "%s\n", explain.NewlyAllowed(t.result))
-	for _, warning := range usecase.ColdStartWarnings(t.result) {
-		cli.Printf(w, "%s\n", warning.Text)
-	}
 	if unknown := explain.UnknownPayments(t.result); unknown.String() != "" {
 		cli.Printf(w, "%s\n", unknown)
 	}

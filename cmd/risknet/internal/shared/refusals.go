@@ -118,7 +118,8 @@ type CoverageJSON struct {
 	WhyShortened     string                  `json:"cut,omitempty"` // empty if the whole period was examined
 	OutcomesTimedOut bool                    `json:"outcomes_cut,omitempty"`
 	OutcomesDeleted  bool                    `json:"outcomes_deleted,omitempty"`
-	WithoutBrake     uint32                  `json:"without_brake,omitempty"` // institutions that know too few payers
+	WithoutBrake     uint32                  `json:"without_brake,omitempty"`  // institutions that know too few payers
+	WithoutMemory    uint32                  `json:"without_memory,omitempty"` // institutions at which the counters may not fit
 	CounterGaps      []string                `json:"counter_gaps,omitempty"`
 	EndedEarly       bool                    `json:"ended_early,omitempty"`
 
@@ -165,6 +166,7 @@ func NewCoverageJSON(r *apiv1.Reach) CoverageJSON {
 		OutcomesTimedOut: r.GetOutcomesCut(),
 		OutcomesDeleted:  r.GetOutcomesDeleted(),
 		WithoutBrake:     r.GetWithoutBrake(),
+		WithoutMemory:    r.GetWithoutMemory(),
 		CounterGaps:      r.GetCounterGaps(),
 		EndedEarly:       r.GetEndedEarly(),
 		reach:            r,

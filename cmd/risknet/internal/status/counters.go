@@ -5,6 +5,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/jobs/explain"
 )
 
 // countersJSON is an apiv1.CounterMemory in days.
@@ -15,13 +16,31 @@ type countersJSON struct {
 	TooSmall          bool    `json:"too_small"`
 	DeduplicationDays float64 `json:"deduplication_days"`
 	HabitDays         float64 `json:"habit_days,omitempty"`
+
+	WaitingRules []string          `json:"waiting_rules,omitempty"` // for their counters
+	Fills        []counterFillJSON `json:"fills,omitempty"`
+	fills        *apiv1.CounterFills
+}
+
+// counterFillJSON is an apiv1.CounterFill in days.
+type counterFillJSON struct {
+	Name        string  `json:"name"`
+	State       string  `json:"state"`
+	Percent     uint32  `json:"percent"`
+	HistoryDays float64 `json:"history_days"`
+	Bytes       int64   `json:"bytes"`
 }
 
 func newCountersJSON(c *apiv1.CounterMemory) *countersJSON {
 	if c == nil {
 		return nil
 	}
+	var fills []counterFillJSON
+	for _, f := range c.Fills.GetCounters() {
+		fills = append(fills, counterFillJSON{f.Name, f.State, f.Percent, float64(f.HistoryMs) / dayMillis, f.Bytes})
+	}
 	return &countersJSON{
+		WaitingRules: c.Fills.GetWaitingRules(), Fills: fills, fills: c.Fills,
 		Bytes: c.Bytes, WindowDays: float64(c.WindowMs) / dayMillis, NeededBytes: c.NeededBytes, TooSmall: c.TooSmall,
 		DeduplicationDays: float64(c.RepeatsMs) / dayMillis, HabitDays: float64(c.HabitsMs) / dayMillis,
 	}
@@ -40,6 +59,9 @@ func (c *countersJSON) print(w io.Writer, node string) {
 			node, daysText(c.DeduplicationDays))
 	case c.WindowDays > 0:
 		cli.Printf(w, "%s: repeated checks of a payment are deduplicated for %s\n", node, daysText(c.DeduplicationDays))
+	}
+	for _, text := range explain.Fills(c.fills) {
+		cli.Printf(w, "%s: %s\n", node, text)
 	}
 	if c.HabitDays > 0 {
 		cli.Printf(w, "%s: habits of inactive customers are kept for about %s; to keep them longer, raise dynamics.habits\n", node, daysText(c.HabitDays))

@@ -28,7 +28,9 @@ func (out *replayJSON) printConclusion(w io.Writer) {
 		i18n.Count(out.GenuineStopped, "false positive"), shareOrZero(out.GenuineStopped, out.Good))
 	out.printReviewRate(w)
 	if slices.ContainsFunc(out.Card.Rows, isMatchingOwnShadowRule) {
-		cli.Printf(w, "This excludes your rules in shadow mode; the table of rules shows what they would add.\n")
+		added := &out.Card.AddedByOwnShadow
+		cli.Printf(w, "This excludes your rules in shadow mode, which together would add %s and %s.\n",
+			i18n.Count(added.Frauds.Payments, "fraud"), i18n.Count(added.Good.Payments, "false positive"))
 	}
 	if out.options.Code == 0 && out.isBlacklistBetter() {
 		cli.Printf(w, "Next: a plain blacklist stops more here. If the payees are the fraudsters, add --code 12 to report each as a high-risk merchant.\n")

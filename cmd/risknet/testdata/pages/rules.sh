@@ -59,4 +59,18 @@ as auditor page trust/audit#reproduce-a-past-decision 1 SIZE="$(risknet cluster 
 says '"advice":"allow"'
 as member-1 page trust/audit#run-a-monitor 1
 
-all_typed hub/trials hub/brake hub/rules hub/policy
+export RISKNET_PROFILE=$profiles/member-2.yaml
+steps=hub/declared#from-a-pattern-to-an-enforced-rule
+page $steps 1
+page $steps 2
+run risknet rules test --here structuring.yaml
+says '1 of 1 test'
+page $steps 3
+transfer() { run risknet check --subject payer.account=0102/7001 --transaction-id "$1" --amount 4800000 --currency CNY -o json || true; }
+transfer S-1
+transfer S-2
+page $steps 4
+transfer S-3
+says '"rule":"own/structuring"'
+
+all_typed hub/trials hub/brake hub/rules hub/policy hub/declared

@@ -1,0 +1,153 @@
+package declared
+
+import (
+	"math"
+	"math/bits"
+	"unsafe"
+)
+
+// lists maps keys to short lists, which share one array. A list that outgrows its place moves to the end of that
+// array, and a rebuild closes the holes. So adding to a list rarely allocates.
+type lists[T any] struct {
+	heads []head // open addressing; at most four fifths are used
+	used  int
+	items []T
+}
+
+type head struct {
+	key              uint64 // 0 for a free slot
+	offset           uint32
+	length, capacity uint16
+}
+
+const (
+	spareHeadsPercent = 175
+	minSpare          = 8
+	maxListLength     = math.MaxUint16 / 2
+)
+
+// spareItemsPercent says how much room a rebuild leaves. Less would cost more rebuilds, but it keeps a yearly limit
+// below 64 bytes for each identifier.
+func spareItemsPercent[T any]() int {
+	if _, isTotal := any((*T)(nil)).(*total); isTotal {
+		return 150
+	}
+	return 200
+}
+
+// home returns the first slot of a key. The key's low bits have chosen the shard.
+func (l *lists[T]) home(key uint64) int {
+	slot, _ := bits.Mul64(key, uint64(len(l.heads)))
+	return int(slot)
+}
+
+// find returns the head of a key, or else the free slot for it. It returns nil for an empty table.
+func (l *lists[T]) find(key uint64) *head {
+	if len(l.heads) == 0 {
+		return nil
+	}
+	for slot := l.home(key); ; slot++ {
+		if slot == len(l.heads) {
+			slot = 0
+		}
+		if h := &l.heads[slot]; h.key == key || h.key == 0 {
+			return h
+		}
+	}
+}
+
+func (l *lists[T]) of(h *head) []T {
+	if h == nil {
+		return nil
+	}
+	return l.items[h.offset:][:h.length]
+}
+
+func (l *lists[T]) get(key uint64) []T { return l.of(l.find(key)) }
+
+// A pruner removes needless items from a list, in place.
+type pruner[T any] func(key uint64, list []T) []T
+
+// extend adds a zero item to the list of a key, and returns that list. It prunes a list before it gives it more room.
+// It returns nil if the list is too long.
+func (l *lists[T]) extend(key uint64, prune pruner[T]) []T {
+	h := l.find(key)
+	if h == nil || h.length == h.capacity {
+		h = l.makeRoom(key, h, prune)
+	}
+	if h.length == h.capacity {
+		return nil
+	}
+	var zero T
+	h.length++
+	list := l.of(h)
+	list[len(list)-1] = zero
+	return list
+}
+
+func (l *lists[T]) makeRoom(key uint64, h *head, prune pruner[T]) *head {
+	capacity := 1
+	if h != nil && h.key != 0 {
+		h.length = uint16(len(prune(key, l.of(h))))
+		if int(h.length) <= int(h.capacity)*3/4 || h.capacity > maxListLength {
+			return h
+		}
+		capacity = 2 * int(h.capacity)
+	}
+	if h == nil || h.key == 0 && (l.used+1)*5 > len(l.heads)*4 || len(l.items)+capacity > cap(l.items) {
+		l.rebuild(capacity, prune)
+		h = l.find(key)
+	}
+	if h.key == 0 {
+		l.used++
+	}
+	old, end := l.of(h), len(l.items)
+	l.items = l.items[:end+capacity]
+	copy(l.items[end:], old)
+	*h = head{key, uint32(end), h.length, uint16(capacity)}
+	return h
+}
+
+// rebuild prunes all lists, drops the empty ones, and leaves room for more items.
+func (l *lists[T]) rebuild(room int, prune pruner[T]) {
+	keys, items := 0, 0
+	for i := range l.heads {
+		if h := &l.heads[i]; h.key != 0 {
+			h.length = uint16(len(prune(h.key, l.of(h))))
+			h.capacity = min(h.capacity, h.length+h.length/2)
+			keys, items = keys+min(1, int(h.length)), items+int(h.capacity)
+		}
+	}
+	old := *l
+	if *l = (lists[T]{used: keys}); keys+room == 0 {
+		return
+	}
+	l.heads = make([]head, keys*spareHeadsPercent/100+minSpare)
+	l.items = make([]T, 0, items*spareItemsPercent[T]()/100+room+minSpare)
+	for _, h := range old.heads {
+		if h.length > 0 {
+			end := len(l.items)
+			l.items = append(l.items, old.of(&h)...)[:end+int(h.capacity)]
+			h.offset = uint32(end)
+			*l.find(h.key) = h
+		}
+	}
+}
+
+func (l *lists[T]) bytes() int64 {
+	var item T
+	return int64(len(l.heads))*int64(unsafe.Sizeof(head{})) + int64(cap(l.items))*int64(unsafe.Sizeof(item))
+}
+
+// isValid reports whether a loaded table is safe to use.
+func (l *lists[T]) isValid() bool {
+	used := 0
+	for _, h := range l.heads {
+		if h.length > h.capacity || int(h.offset)+int(h.capacity) > len(l.items) || (h.key == 0) != (h.capacity == 0) {
+			return false
+		}
+		used += min(1, int(h.capacity))
+	}
+	l.used = used
+	return used*5 <= len(l.heads)*4
+}

@@ -1,0 +1,15 @@
+- name: five cards of one account
+  phase: in
+  payment: {amount: 500, currency: CNY}
+  subjects: {payer.account: anna, payer.card: card, ip: home, payee.merchant: shop}
+  earlier:
+    - {ago: 50m, times: 5, subjects: {payer.card: "card *"}}
+  want: {advice: allow, shadow: [cards-per-address]}
+- name: four cards
+  phase: in
+  payment: {amount: 500, currency: CNY}
+  subjects: {payer.account: anna, payer.card: card, ip: home, payee.merchant: shop}
+  earlier:
+    - {ago: 50m, times: 3, subjects: {payer.card: "card *"}}
+    - {ago: 9m, times: 5}
+  want: {advice: allow, shadow: []}

@@ -1,0 +1,17 @@
+# Pattern from Stripe Radar and Marble. The thresholds are examples.
+name: new-device
+on_error: {pre: step_up, in: step_up, post: observe}
+counters:
+  with_device: {by: [payer.account, device], only: passed, window: 90d}
+rules:
+  - id: new-device
+    phase: [pre, in]
+    when: >-
+      payment.currency == "CNY" && payment.amount >= 100000 &&
+      counters.with_device.count == 0 && counters.with_device.history >= 90 * DAY
+    advice: step_up
+    mode: shadow
+    reason:
+      en: "Payment of 1,000 yuan or more from a device that this account has not used in 90 days."
+      zh: 在该账户 90 天内未用过的设备上支付一千元以上。
+    public_reason: {en: We needed to verify your identity., zh: 需要确认是您本人操作。}

@@ -1,0 +1,144 @@
+package trials
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/node/history/answers"
+	"github.com/risknet/risknet/node/serving/checklog"
+	"github.com/risknet/risknet/node/serving/decisions"
+	"github.com/risknet/risknet/risk"
+)
+
+const (
+	// surveyTimeout keeps a sibling that is down from delaying an urgent rule.
+	surveyTimeout = time.Second
+	// surveyedChecks tells a short history from a long one, which gets manyChecks of memory for its attempts.
+	surveyedChecks, manyChecks = 20 * checklog.ChecksPerMark, 1 << 20
+)
+
+// History is the merged history of the institution's nodes, with that of their guests. It can be replayed once.
+type History struct {
+	Checks int   // roughly, and at most about a million
+	Oldest int64 // the time of the oldest stored check; never earlier than now if there is none
+	// CompleteSince is the end of the last period whose checks were deleted, or not stored.
+	CompleteSince int64
+
+	service *Service
+	nodes   []*nodeHistory
+	now     int64
+}
+
+// Replay describes a replay of a [History].
+type Replay struct {
+	Into     *check.Refill
+	From, To int64
+	// OutcomesFrom is the time of the oldest check whose authorization matters. It may precede From.
+	OutcomesFrom int64
+	// OnRecord, if not nil, is called before each record.
+	OnRecord func(node risk.ID, at int64)
+	// OnProgress is called from time to time. An error ends the replay.
+	OnProgress func(percent uint32) error
+}
+
+// OpenHistory asks the nodes what they have stored since a time.
+func (s *Service) OpenHistory(ctx context.Context, from int64) (*History, error) {
+	h := &History{service: s, Oldest: s.Now().UnixMilli(), Checks: checklog.ChecksPerMark}
+	var err error
+	h.nodes, err = s.surveyNodes(ctx, &apiv1.SurveyHistoryRequest{FromMs: max(0, from), ToMs: h.Oldest + oneDay, Limit: surveyedChecks}, surveyTimeout)
+	if err != nil && !errors.Is(err, answers.ErrDecisionsOff) {
+		return nil, err
+	}
+	h.nodes[0].err = err
+	for _, node := range h.nodes {
+		node.timeout = maxCallTime
+		h.Checks += len(node.survey.GetMarksMs()) * checklog.ChecksPerMark
+		h.Oldest = min(h.Oldest, cmp.Or(node.survey.GetOldestMs(), h.Oldest))
+		h.CompleteSince = max(h.CompleteSince, node.survey.GetKeptFromMs())
+		for _, gap := range node.survey.GetGaps() {
+			if gap.Checks > 0 { // a crash loses only moments
+				h.CompleteSince = max(h.CompleteSince, gap.ToMs)
+			}
+		}
+	}
+	if h.Checks > surveyedChecks {
+		h.Checks = manyChecks
+	}
+	return h, nil
+}
+
+// Now returns the time that the replay has reached.
+func (h *History) Now() time.Time { return time.UnixMilli(h.now) }
+
+// Replay counts the records of a period. It returns the nodes whose records it has read to the end.
+func (h *History) Replay(ctx context.Context, job Replay) (done []risk.ID, err error) {
+	s, throttle := h.service, pacer{ctx: ctx, workStart: time.Now()}
+	var search decisions.RequestState
+	defer s.answers.Recorder.End(&search)
+	counters := h.newCounting(job, &search)
+	first := max(job.From, h.Oldest)
+	mergeHistories(ctx, h.nodes, &apiv1.ReadHistoryRequest{FromMs: max(0, job.From), ToMs: job.To}, func(node *nodeHistory, record *apiv1.HistoryRecord) bool {
+		if err = throttle.step(); err == nil && throttle.steps%recordsPerStep == 0 {
+			s.answers.Recorder.End(&search) // it keeps files open
+			err = job.OnProgress(uint32(min(99, 100*max(0, record.AtMs-first)/max(1, s.Now().UnixMilli()-first))))
+		}
+		if err != nil {
+			return false
+		}
+		if h.now = record.AtMs; job.OnRecord != nil {
+			job.OnRecord(node.id, record.AtMs)
+		}
+		counters.replay.Add(record.Data, counters.countIfServed, func(id, institution string) *apiv1.Decision {
+			return node.fetch(ctx, id, institution)
+		})
+		return true
+	})
+	if err = cmp.Or(err, ctx.Err()); err != nil {
+		return nil, err
+	}
+	for _, node := range h.nodes {
+		if node.err == nil || keepsNoDecisions(node.err) {
+			done = append(done, node.id)
+		}
+	}
+	if !slices.Contains(done, s.ID) {
+		return done, h.nodes[0].err
+	}
+	if throttle.steps == 0 {
+		return done, nil
+	}
+	return done, job.Into.Merge()
+}
+
+func keepsNoDecisions(err error) bool {
+	return status.Code(err) == codes.FailedPrecondition && status.Convert(err).Message() == status.Convert(answers.ErrDecisionsOff).Message()
+}
+
+func (h *History) newCounting(job Replay, search *decisions.RequestState) *counting {
+	s := h.service
+	c := s.newCounting(job.Into.Checker, job.OutcomesFrom, job.Into.Needed())
+	c.replay.WithGuests, c.replay.StartsAt = true, job.From
+	c.query.FindEarlier = func(q *check.Query) (at int64, advice risk.Advice, subjects uint32) {
+		if at, advice, subjects = c.replay.FindEarlier(q); subjects != 0 {
+			return at, advice, subjects
+		}
+		return s.answers.Recorder.FindEarlierThan(search, q, h.now) // a file may have been checked again much later
+	}
+	return c
+}
+
+// countIfServed skips the checks of other institutions, which no node counts.
+func (c *counting) countIfServed(d *apiv1.Decision) {
+	if d.Answer.GetOtherInstitution() == nil {
+		c.load(d)
+		c.checker.Recount(&c.query, &c.verdict, nil)
+	}
+}

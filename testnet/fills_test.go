@@ -1,0 +1,177 @@
+//go:build guides
+
+package testnet
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/client"
+)
+
+const deniedRules = `name: fills
+on_error: {pre: step_up, in: step_up, post: observe}
+rules:
+  - {id: denied, phase: [pre, in], when: payment.mcc == "0001", advice: deny, reason: {en: A., zh: 甲。}}
+`
+
+const fillRules = deniedRules + `  - {id: limit, phase: in, when: counters.spent.amount + counters.tried.count + phone.count_30d < 0, advice: deny, reason: {en: A., zh: 甲。}}
+counters:
+  spent: {by: payer, only: paid, window: 90d}
+  tried: {by: payer, window: 30d}
+`
+
+// fillStory makes random payments at two nodes, and keeps their totals in a plain list.
+type fillStory struct {
+	*habitNetwork
+	rng      *rand.Rand
+	up       []string
+	payments int
+	open     []fillPayment // paid, and without an outcome
+	spent    [fillPayers]int64
+	tried    [fillPayers]int64
+}
+
+const fillPayers = 12
+
+type fillPayment struct {
+	id     string
+	payer  int
+	amount int64
+}
+
+func (s *fillStory) question(p fillPayment, phase, mcc string) *client.Question {
+	q := &client.Question{Payment: &apiv1.Payment{TransactionId: p.id, Amount: p.amount, Currency: "CNY", Phase: phase, Mcc: mcc}}
+	s.must(q.Set("payer.phone", strconv.Itoa(13912340000+p.payer)))
+	return q
+}
+
+func (s *fillStory) anyNode() *client.Client { return s.clientAt("hub", s.up[s.rng.IntN(len(s.up))]) }
+
+func (s *fillStory) pay(payments int) {
+	for range payments {
+		s.payments++
+		p, mcc := fillPayment{fmt.Sprint("T-", s.payments), s.rng.IntN(1 + s.rng.IntN(fillPayers)), 1 + s.rng.Int64N(9999)}, "5411"
+		if s.tried[p.payer]++; s.rng.IntN(8) == 0 {
+			mcc = "0001"
+		} else {
+			s.spent[p.payer], s.open = s.spent[p.payer]+p.amount, append(s.open, p)
+		}
+		for _, phase := range []string{"pre", "in"}[s.rng.IntN(2):] {
+			_, err := s.anyNode().Check(s.ctx, s.question(p, phase, mcc))
+			s.must(err)
+		}
+	}
+}
+
+// decline needs both nodes.
+func (s *fillStory) decline(payments int) {
+	for range payments {
+		i := s.rng.IntN(len(s.open))
+		p := s.open[i]
+		s.open = slices.Delete(s.open, i, i+1)
+		s.spent[p.payer] -= p.amount
+		s.waitUntil("the decline is stored", func() bool {
+			outcome := &apiv1.PaymentOutcome{TransactionId: p.id, Result: "declined", PaidFromMs: time.Now().Add(-time.Hour).UnixMilli()}
+			results, err := s.anyNode().ReportOutcomes(s.ctx, []*apiv1.PaymentOutcome{outcome})
+			return err == nil && results[0].Error == ""
+		})
+	}
+}
+
+// verify waits until the running nodes have the totals of the list.
+func (s *fillStory) verify(stage string) {
+	s.t.Helper()
+	for _, name := range s.up {
+		c := s.clientAt("hub", name)
+		for payer := range fillPayers {
+			var got map[string]int64
+			s.waitUntil(fmt.Sprintf("%s, %s has %d payments of payer %d for %d", stage, name, s.tried[payer], payer, s.spent[payer]), func() bool {
+				q := s.question(fillPayment{payer: payer, amount: 1}, "in", "5411")
+				q.IsLookUp = true
+				answer, err := c.Check(s.ctx, q)
+				s.must(err)
+				got = s.awaitDecision(c, answer.DecisionId).CounterValues()
+				if got["own/tried.count"] > s.tried[payer] {
+					s.t.Fatalf("%s, %s counts %d of %d payments", stage, name, got["own/tried.count"], s.tried[payer])
+				}
+				return got["own/tried.count"] == s.tried[payer] && got["own/spent.amount"] == s.spent[payer]
+			})
+		}
+	}
+}
+
+// awaitNote waits until n1 says that it lacks the payments of n2, or does not.
+func (s *fillStory) awaitNote(want bool) {
+	s.t.Helper()
+	s.waitUntil(fmt.Sprint("the note about a missing node is ", want), func() bool {
+		q := s.question(fillPayment{amount: 1}, "in", "5411")
+		q.IsLookUp = true
+		answer, err := s.clientAt("hub", "n1").Check(s.ctx, q)
+		s.must(err)
+		return strings.Contains(answer.String(), "lacks its stored decisions") == want
+	})
+}
+
+// kill loses the counts since the last save. Reading a decision has written them all.
+func (s *fillStory) kill(name string) {
+	q := s.question(fillPayment{}, "pre", "5411")
+	q.IsLookUp = true
+	answer, err := s.clientAt("hub", name).Check(s.ctx, q)
+	s.must(err)
+	s.awaitDecision(s.clientAt("hub", name), answer.DecisionId)
+	s.must(s.Kill(name))
+	delete(s.clients, [2]string{"hub", name})
+	s.up = slices.DeleteFunc(s.up, func(other string) bool { return other == name })
+}
+
+func (s *fillStory) start(name string) {
+	s.must(s.Start(name))
+	s.must(s.AwaitReady(s.ctx, name))
+	s.up = append(s.up, name)
+}
+
+func TestDeclaredCountersGetEveryPaymentOnce(t *testing.T) {
+	s := &fillStory{habitNetwork: startCountingNetwork(t, deniedRules), rng: rand.New(rand.NewPCG(1, 160)), up: slices.Clone(habitNodes)}
+	s.pay(600)
+	s.decline(20)
+
+	published, publisher := make(chan error), s.clientAt("hub", "n1")
+	go func() {
+		_, err := publisher.ChangeOwnRules(s.ctx, &apiv1.OwnRulesCall{Change: &apiv1.OwnRulesCall_Source{Source: []byte(fillRules)}})
+		published <- err
+	}()
+	s.pay(20)
+	s.kill("n2")
+	s.pay(100)
+	s.must(<-published)
+	s.start("n2")
+	s.pay(100)
+	s.verify("after a restart during the fill")
+
+	s.decline(20)
+	s.pay(100)
+	s.verify("after live payments")
+	s.kill("n1")
+	s.kill("n2")
+	s.start("n1")
+	s.pay(50)
+	s.awaitNote(true)
+	s.start("n2")
+	s.verify("after both nodes were killed")
+	s.awaitNote(false)
+
+	s.kill("n2")
+	s.must(os.RemoveAll(filepath.Join(s.Plan.Nodes[1].Dir, "data", "velocity")))
+	s.pay(50)
+	s.start("n2")
+	s.verify("after a node has lost its counters")
+}
