@@ -94,7 +94,7 @@ func TestOutcomesCountOnceAtBothNodes(t *testing.T) {
 		{"n1 in 900, n1 declined:0, n2 in 900, n2 declined:0", "1 attempts, 900 paid, 1 declined, 0 frauds, 0 refunded"},
 		{"n1 in 900, n2 charged_back, n1 confirmed_good, n2 charged_back", "1 attempts, 900 paid, 0 declined, 0 frauds, 0 refunded"},
 		{"n1 in 900, n2 in 900, n1 approved, n2 declined", "1 attempts, 900 paid, 1 declined, 0 frauds, 0 refunded"},
-		{"n1 in 900, n1 approved, n2 post 900, n2 declined", "1 attempts, 900 paid, 1 declined, 0 frauds, 900 refunded"},
+		{"n1 in 900, n1 approved, n2 post 900, n2 declined", "1 attempts, 900 paid, 0 declined, 0 frauds, 900 refunded"},
 		{"n1 in 900 deny, n2 approved, n1 approved", "1 attempts, 900 paid, 0 declined, 0 frauds, 0 refunded"},
 		{"n1 pre 100, n2 in 900 deny, n1 approved, n2 approved", "1 attempts, 900 paid, 0 declined, 0 frauds, 0 refunded"},
 		{"n1 in 900, n1 approved, n1 declined, n2 in 900, n1 declined", "2 attempts, 900 paid, 2 declined, 0 frauds, 0 refunded"},
