@@ -17,7 +17,7 @@ func TestTrialPageTriesARuleWithFilledCounters(t *testing.T) {
 	form := []string{"fact1", "payee.count_7d", "is1", "<", "value1", "1", "id", "new-shop", "advice", "deny", "reason_en", "New.", "do", "try"}
 	for brake, want := range map[string]bool{"": false, "yes": true} {
 		page := html.UnescapeString(day.member.finished(day.member.post(200, "rules/new", slices.Concat(form, []string{"no_brake", brake})...)))
-		wantTexts(t, page, "would stop 1 more")
+		wantTexts(t, page, `Rule own/new-shop<br><span class="mute">would stop</span></td><td>1</td>`, ">T-1</a>")
 		program, err := rules.CompileOwn([]byte(textBetween(t, page, "hidden>\n", "</textarea>")))
 		if err != nil || program.Rules()[0].IsBrakeOff != want {
 			t.Errorf("no_brake=%q: %v, %s", brake, err, page)
