@@ -151,7 +151,7 @@ func (w *workspace) addCounterNotes(d *VelocityCounters) {
 		w.addLoadingReason(restoringNote())
 	case d.isIncomplete.Load():
 		w.addLoadingReason(incompleteNote())
-	case w.declared.isBehind:
+	case w.declared.isBehind, d.isRecounting.Load():
 		w.addLoadingReason(restoringNote())
 	case w.declared.lacksNode:
 		w.addNote(lacksNodeNote())

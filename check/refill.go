@@ -15,12 +15,17 @@ import (
 type Refill struct {
 	*Checker
 	live *Checker
+
+	// These are only for [Checker.NewCrashRefill].
+	feed     *PaymentFeed
+	position uint64
+	events   []byte
 }
 
 // NewCounterRefill returns a refill of some declared counters, for about this many checks. It also returns a switch for
 // each counter, which is off.
 func (c *Checker) NewCounterRefill(definitions []*rules.Counter, checks int, now func() time.Time) (*Refill, []*DeclaredCounter) {
-	r := &Refill{c.newRecounter(c.recountCounters(checks), now, &rules.NeededFacts{Counters: definitions}, 0), c}
+	r := &Refill{Checker: c.newRecounter(c.recountCounters(checks), now, &rules.NeededFacts{Counters: definitions}, 0), live: c}
 	r.config.liveAttempts = c
 	var switches []*DeclaredCounter
 	for _, definition := range definitions {
@@ -31,19 +36,44 @@ func (c *Checker) NewCounterRefill(definitions []*rules.Counter, checks int, now
 
 // NewBuiltInRefill returns a refill of the built-in counters that some rules read.
 func (c *Checker) NewBuiltInRefill(programs []*rules.Program, now func() time.Time) *Refill {
-	live, needed := c.config.Dynamics, rules.NeededFacts{}
+	live := c.config.Dynamics
+	// Tables of payments can be merged only if they have the same size.
+	return c.newBuiltInRefill(NewVelocityCounters(live.subjects, live.payments, live.bytes), programs, now)
+}
+
+// NewCrashRefill is like NewBuiltInRefill, for about this many checks that the counters may already have. The node and its
+// siblings get them one by one, as from a sibling's feed. Merging would lose those of a busy subject.
+func (c *Checker) NewCrashRefill(programs []*rules.Program, checks int, now func() time.Time) *Refill {
+	r := c.newBuiltInRefill(c.recountCounters(checks), programs, now)
+	r.feed = r.config.Dynamics.StartFeed()
+	return r
+}
+
+func (c *Checker) newBuiltInRefill(empty *VelocityCounters, programs []*rules.Program, now func() time.Time) *Refill {
+	var needed rules.NeededFacts
 	for _, program := range programs {
 		needed.Merge(program.NeededFacts())
 	}
 	needed.Counters = nil
-	// Tables of payments can be merged only if they have the same size.
-	empty := NewVelocityCounters(live.subjects, live.payments, live.bytes)
 	if needed.Habits || needed.StolenCardSigns {
-		empty.SetMaxHabits(live.habits)
+		empty.SetMaxHabits(c.config.Dynamics.habits)
 	}
-	r := &Refill{c.newRecounter(empty, now, &needed, c.Load().ownPeriodAt(c.config.Now().UnixMilli()).utcOffsetMinutes), c}
+	utcOffsetMinutes := c.Load().ownPeriodAt(c.config.Now().UnixMilli()).utcOffsetMinutes
+	r := &Refill{Checker: c.newRecounter(empty, now, &needed, utcOffsetMinutes), live: c}
 	r.config.liveAttempts = c
 	return r
+}
+
+// EndRecord must follow each record.
+func (r *Refill) EndRecord() error {
+	if r.feed == nil {
+		return nil
+	}
+	r.events, r.position, _ = r.feed.Append(r.events[:0], r.position, maxFeedBytes) // one record does not fill a feed
+	live := r.live.config.Dynamics
+	err := live.ApplyFeed(r.events, r.live.config.Now().UnixMilli(), func(*Query) {})
+	live.store.PassOn(r.events)
+	return err
 }
 
 // Needed returns the facts that the refill counts.
@@ -52,6 +82,9 @@ func (r *Refill) Needed() *rules.NeededFacts { return &r.Load().rules.periods[0]
 // Merge gives the node the rebuilt built-in counters, and the attempts of the last day, so that their next checks
 // count once.
 func (r *Refill) Merge() error {
+	if r.feed != nil {
+		return nil
+	}
 	merged := r.live.TakeCopy()
 	defer merged.Done()
 	var portion []byte

@@ -25,6 +25,7 @@ type VelocityCounters struct {
 	usedBytes int64 // the most that the store takes without the habits of SetMaxHabits
 
 	isRestoring  atomic.Bool                // saved data is being loaded; see Restore
+	isRecounting atomic.Bool                // see SetRecounting
 	isIncomplete atomic.Bool                // see SetIncomplete
 	keyChanges   atomic.Pointer[keyChanges] // nil while the first token key is the only one
 }

@@ -70,6 +70,12 @@ func (d *VelocityCounters) Restore(now int64) *Restorer {
 // IsRestoring reports whether a Restorer is not done yet.
 func (d *VelocityCounters) IsRestoring() bool { return d.isRestoring.Load() }
 
+// SetRecounting sets whether the payments since the last save are still missing. Answers are then as during a restore.
+func (d *VelocityCounters) SetRecounting(isRecounting bool) { d.isRecounting.Store(isRecounting) }
+
+// IsRecounting returns what was passed to SetRecounting.
+func (d *VelocityCounters) IsRecounting() bool { return d.isRecounting.Load() }
+
 // Done ends the restore.
 func (r *Restorer) Done() {
 	r.loader.Done()

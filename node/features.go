@@ -283,7 +283,6 @@ func (f *features) flush(abandoned bool) error {
 	if abandoned {
 		return nil
 	}
-	f.fills.Flush()
 	err := f.lookback.Flush()
 	if f.paymentCounts != nil { // nil if the state was never opened
 		err = errors.Join(err, f.paymentCounts.Flush())

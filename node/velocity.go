@@ -97,7 +97,7 @@ func (n *Node) declaredCountersDir() string {
 func (n *Node) connectFills() {
 	f, hadState := &n.features, n.Head().Size > 0
 	f.fills.Dependencies = fills.Dependencies{
-		Histories: f.trials, Sync: f.counterSync, WriteError: n.disk.readOnlyReason,
+		Histories: f.trials, Sync: f.counterSync, WriteError: n.disk.readOnlyReason, SavedUntil: n.rules.velocity.SavedUntil,
 		HasRules: func() bool { return (hadState || n.ready() == nil) && f.ownControls.Lack() == nil },
 		OnFilled: func() {
 			n.rules.brake.FollowFirstDay()

@@ -175,3 +175,47 @@ func TestDeclaredCountersGetEveryPaymentOnce(t *testing.T) {
 	s.start("n2")
 	s.verify("after a node has lost its counters")
 }
+
+// builtInCounts returns payer.count_30d of each payer, from the first answer of a node that is not stale.
+func (s *fillStory) builtInCounts(name string) (counts [fillPayers]int64) {
+	c := s.clientAt("hub", name)
+	for payer := range counts {
+		var answer *apiv1.CheckResponse
+		s.waitUntil("the answer is not stale", func() bool {
+			q := s.question(fillPayment{payer: payer, amount: 1}, "in", "5411")
+			q.IsLookUp = true
+			answer, _ = c.Check(s.ctx, q)
+			return answer != nil && !answer.Stale
+		})
+		for _, facts := range s.awaitDecision(c, answer.DecisionId).Facts {
+			if facts.About == "payer" {
+				counts[payer] = int64(facts.Count[len(facts.Count)-1])
+			}
+		}
+	}
+	return counts
+}
+
+func TestLimitsSurviveACrashWithoutSiblings(t *testing.T) {
+	const limit = deniedRules + `  - {id: limit, phase: in, when: payer.count_30d > 9999, advice: deny, reason: {en: A., zh: 甲。}}
+`
+	s := &fillStory{habitNetwork: startCountingNetwork(t, limit), rng: rand.New(rand.NewPCG(1, 159)), up: slices.Clone(habitNodes)}
+	s.pay(300)
+	s.waitUntil("n1 has all payments", func() bool { return s.builtInCounts("n1") == s.tried })
+	s.kill("n2")
+	s.pay(100)
+	s.must(s.Stop())
+	clear(s.clients)
+	s.up = nil
+	s.start("n1")
+	for range 2 {
+		s.pay(150)
+		s.kill("n1")
+		s.start("n1")
+		if got := s.builtInCounts("n1"); got != s.tried {
+			t.Fatalf("after a crash, n1 counts %v, want %v", got, s.tried)
+		}
+	}
+	s.start("n2")
+	s.waitUntil("n2 has all payments", func() bool { return s.builtInCounts("n2") == s.tried })
+}

@@ -48,7 +48,7 @@ func startCountingNetwork(t *testing.T, rules string) *habitNetwork {
 	var err error
 	n.Local, err = NewLocal(n.ctx, Options{
 		Dir: quicktests.Dir(t), Nodes: 2, Voters: 1, Institutions: []string{"hub", "hub"}, Rules: []byte(rules), Now: time.Now(),
-		Tune:        func(cfg *config.Config) { cfg.Dynamics.Bytes = 1 << 30 }, // no repeated check is forgotten
+		Tune:        func(cfg *config.Config) { cfg.Dynamics.Bytes = 64 << 20 }, // no repeated check is forgotten
 		Environment: func(string) node.Environment { return node.Environment{Now: now} },
 	}, slog.New(slog.DiscardHandler))
 	t.Cleanup(func() {

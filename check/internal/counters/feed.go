@@ -48,12 +48,19 @@ const DeclaredEvent = 64
 // EncodedEvent is an event in the feed. Its first byte is its kind.
 type EncodedEvent = [eventBytes]byte
 
-// AddEvent adds an event of the kind DeclaredEvent to the feed, which must have been started.
+// AddEvent adds an event to the feed, which must have been started.
 func (s *Store) AddEvent(encoded EncodedEvent) {
 	f := s.feed.Load()
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	*f.next() = encoded
+}
+
+// PassOn adds the events of another store to the feed, if there is one.
+func (s *Store) PassOn(events []byte) {
+	for ; len(events) > 0 && s.HasFeed(); events = events[eventBytes:] {
+		s.AddEvent(EncodedEvent(events))
+	}
 }
 
 // eventBytes is the size of an event. Its layout is in [Payment.encode]. Nodes of different releases

@@ -16,7 +16,7 @@ import (
 // A saved store is the magic and a series of frames: a header in JSON, and then each shard. A frame is its length and
 // its CRC-32C, in four bytes each, and its data. A shard's tables are written as they lie in memory, each after its
 // length and capacity. All numbers are little-endian, like every platform for which risknet is built.
-const magic = "rncount\x01"
+const magic = "rncount\x02"
 
 var (
 	byteOrder  = binary.LittleEndian
@@ -63,7 +63,7 @@ func (s *Store) Write(w io.Writer, note any, isSaved bool) (err error) {
 
 func (sh *shard) append(data []byte) []byte {
 	data = appendTable(data, []int64{sh.recent.floor, sh.recent.evictedUntil})
-	data = appendTable(data, sh.recent.buckets)
+	data = appendTable(data, sh.recent.entries)
 	data = appendTable(appendTable(data, sh.tiles.heads), sh.tiles.items)
 	data = appendTable(appendTable(data, sh.totals.heads), sh.totals.items)
 	data = appendTable(appendTable(data, sh.sightings.heads), sh.sightings.items)
@@ -105,12 +105,12 @@ func readLists[T any](data *[]byte, l *lists[T]) bool {
 
 func (sh *shard) read(data []byte) bool {
 	var times []int64
-	if !readTable(&data, &times) || len(times) != 2 || !readTable(&data, &sh.recent.buckets) {
+	if !readTable(&data, &times) || len(times) != 2 || !readTable(&data, &sh.recent.entries) {
 		return false
 	}
 	sh.recent.floor, sh.recent.evictedUntil = times[0], times[1]
-	n := len(sh.recent.buckets)
-	ok := n&(n-1) == 0 && readLists(&data, &sh.tiles) && readLists(&data, &sh.totals) && readLists(&data, &sh.sightings)
+	n := len(sh.recent.entries)
+	ok := (n == 0 || n >= minEntries) && readLists(&data, &sh.tiles) && readLists(&data, &sh.totals) && readLists(&data, &sh.sightings)
 	for ok && len(data) > 0 {
 		var cells []bound
 		if ok = readTable(&data, &times) && len(times) == 1 && readTable(&data, &cells) && len(cells) > 0; ok {

@@ -94,8 +94,12 @@ func (l *lists[T]) makeRoom(key uint64, h *head, prune pruner[T]) *head {
 		}
 		capacity = 2 * int(h.capacity)
 	}
-	if h == nil || h.key == 0 && (l.used+1)*5 > len(l.heads)*4 || len(l.items)+capacity > cap(l.items) {
+	switch {
+	case h == nil || len(l.items)+capacity > cap(l.items):
 		l.rebuild(capacity, prune)
+		h = l.find(key)
+	case h.key == 0 && (l.used+1)*5 > len(l.heads)*4:
+		l.growHeads()
 		h = l.find(key)
 	}
 	if h.key == 0 {
@@ -106,6 +110,17 @@ func (l *lists[T]) makeRoom(key uint64, h *head, prune pruner[T]) *head {
 	copy(l.items[end:], old)
 	*h = head{key, uint32(end), h.length, uint16(capacity)}
 	return h
+}
+
+// growHeads leaves the lists where they are.
+func (l *lists[T]) growHeads() {
+	old := l.heads
+	l.heads = make([]head, l.used*spareHeadsPercent/100+minSpare)
+	for _, h := range old {
+		if h.key != 0 {
+			*l.find(h.key) = h
+		}
+	}
 }
 
 // rebuild prunes all lists, drops the empty ones, and leaves room for more items.

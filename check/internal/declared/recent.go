@@ -1,44 +1,54 @@
 package declared
 
-import "unsafe"
-
-// recent holds the entries of the last day's payments. It doubles up to a limit, and then replaces the oldest entry
-// of a bucket. So an entry is missing only if its bucket is full of newer ones, or if it is from before the floor.
-type recent struct {
-	buckets      []bucket // their number is a power of two
-	floor        int64
-	evictedUntil int64 // becomes the floor when the buckets are no longer full
-}
-
-type bucket [4]entry
-
-const (
-	bucketBytes = int64(unsafe.Sizeof(bucket{}))
-	minBuckets  = 4
+import (
+	"math/bits"
+	"unsafe"
 )
 
-func (r *recent) bucketOf(id uint64) *bucket { return &r.buckets[id&uint64(len(r.buckets)-1)] }
+// recent holds the entries of the last day's payments. An entry takes the first free one of the probes places from its
+// home. The table doubles up to a limit, and then replaces the oldest of those places. So an entry is missing only if
+// its places have newer ones, or if it is from before the floor.
+type recent struct {
+	entries      []entry
+	floor        int64
+	evictedUntil int64 // becomes the floor when the table is no longer full
+}
+
+const (
+	// probes lets the table get about a third full before it doubles. More would slow down a full table.
+	probes     = 8
+	minEntries = probes
+	entryBytes = int64(unsafe.Sizeof(entry{}))
+)
+
+func (r *recent) placesOf(id uint64) []entry {
+	if len(r.entries) == 0 {
+		return nil
+	}
+	home, _ := bits.Mul64(id<<stateBits, uint64(len(r.entries)-probes+1))
+	return r.entries[home:][:probes]
+}
 
 // find returns an entry, or nil.
 func (r *recent) find(id uint64) *entry {
-	if len(r.buckets) == 0 {
-		return nil
-	}
-	b := r.bucketOf(id)
-	for i := range b {
-		if b[i].id() == id {
-			return &b[i]
+	places := r.placesOf(id)
+	for i := 0; i < len(places) && places[i].tag != 0; i++ {
+		if places[i].id() == id {
+			return &places[i]
 		}
 	}
 	return nil
 }
 
-// oldest returns a free entry if there is one, because its time is zero.
-func (b *bucket) oldest() *entry {
-	oldest := &b[0]
-	for i := range b {
-		if b[i].seen < oldest.seen {
-			oldest = &b[i]
+// victim returns the first place that is free or expired, or else the oldest. The table must not be empty.
+func (r *recent) victim(id uint64, expiry int64) *entry {
+	places := r.placesOf(id)
+	oldest := &places[0]
+	for i := range places {
+		if e := &places[i]; e.tag == 0 || e.seen < expiry {
+			return e
+		} else if e.seen < oldest.seen {
+			oldest = e
 		}
 	}
 	return oldest
@@ -49,18 +59,18 @@ func (r *recent) mayHaveForgotten(id uint64, seen, expiry int64) bool {
 	if seen <= r.floor || seen < expiry {
 		return true
 	}
-	return seen <= r.evictedUntil && len(r.buckets) > 0 && seen <= r.bucketOf(id).oldest().seen
+	return seen <= r.evictedUntil && len(r.entries) > 0 && seen <= r.victim(id, expiry).seen
 }
 
 // add adds an entry that find has not found.
-func (r *recent) add(e *entry, expiry int64, maxBuckets int) {
-	if len(r.buckets) == 0 {
-		r.resize(minBuckets, expiry)
+func (r *recent) add(e *entry, expiry int64, maxEntries int) {
+	if len(r.entries) == 0 {
+		r.resize(minEntries, expiry, maxEntries)
 	}
-	victim := r.bucketOf(e.id()).oldest()
-	for victim.tag != 0 && victim.seen >= expiry && 2*len(r.buckets) <= maxBuckets {
-		r.resize(2*len(r.buckets), expiry)
-		victim = r.bucketOf(e.id()).oldest()
+	victim := r.victim(e.id(), expiry)
+	for victim.tag != 0 && victim.seen >= expiry && len(r.entries) < maxEntries {
+		r.resize(min(2*len(r.entries), maxEntries), expiry, maxEntries)
+		victim = r.victim(e.id(), expiry)
 	}
 	if victim.seen < expiry {
 		r.floor = max(r.floor, victim.seen)
@@ -73,19 +83,17 @@ func (r *recent) add(e *entry, expiry int64, maxBuckets int) {
 }
 
 // resize also drops the entries before expiry.
-func (r *recent) resize(buckets int, expiry int64) {
-	old := r.buckets
-	if buckets > len(old) {
+func (r *recent) resize(entries int, expiry int64, maxEntries int) {
+	old := r.entries
+	if entries > len(old) {
 		r.floor = max(r.floor, r.evictedUntil)
 	}
-	r.buckets = make([]bucket, buckets)
+	r.entries = make([]entry, entries)
 	for i := range old {
-		for _, e := range &old[i] {
-			if e.seen < expiry {
-				r.floor = max(r.floor, e.seen)
-			} else if e.tag != 0 {
-				r.add(&e, expiry, 0)
-			}
+		if e := &old[i]; e.seen < expiry {
+			r.floor = max(r.floor, e.seen)
+		} else if e.tag != 0 {
+			r.add(e, expiry, maxEntries)
 		}
 	}
 }

@@ -19,7 +19,7 @@ type Store struct {
 
 	trustedUntil atomic.Int64 // nothing expires by a later clock
 	heldSince    atomic.Int64 // recent payments are kept for a day before this time
-	maxBuckets   atomic.Int64 // for the recent payments of each shard
+	maxEntries   atomic.Int64 // for the recent payments of each shard
 	since        atomic.Int64 // the time of the own institution's oldest payment
 
 	guestsMu sync.RWMutex
@@ -57,7 +57,7 @@ func (s *Store) SetClocks(trustedUntil, heldSince int64) {
 func (s *Store) KeepAll() { s.SetClocks(2*366*day, 0) }
 
 // SetRecentBytes limits the memory for recognizing recent payments.
-func (s *Store) SetRecentBytes(bytes int64) { s.maxBuckets.Store(bytes / shards / bucketBytes) }
+func (s *Store) SetRecentBytes(bytes int64) { s.maxEntries.Store(bytes / shards / entryBytes) }
 
 func (s *Store) lock(subject uint64) *shard {
 	sh := &s.shards[subject%shards]
@@ -150,7 +150,7 @@ func (s *Store) Apply(e *Event) bool {
 	if stored != nil {
 		*stored = next
 	} else {
-		sh.recent.add(&next, s.recentExpiry(e.Seen), int(s.maxBuckets.Load()))
+		sh.recent.add(&next, s.recentExpiry(e.Seen), int(s.maxEntries.Load()))
 	}
 	sh.isChanged = sh.isChanged || next != old
 	return next != old
@@ -230,11 +230,8 @@ func (s *Store) Sweep(now int64) {
 	expiry := max(s.recentExpiry(now), min(now, s.trustedUntil.Load())-maxHeld)
 	s.eachShard(func(sh *shard) {
 		s.prune(sh, now)
-		buckets, floor := len(sh.recent.buckets), sh.recent.floor
-		for buckets > max(minBuckets, int(s.maxBuckets.Load())) {
-			buckets /= 2
-		}
-		sh.recent.resize(buckets, expiry)
+		floor, maxEntries := sh.recent.floor, max(minEntries, int(s.maxEntries.Load()))
+		sh.recent.resize(min(len(sh.recent.entries), maxEntries), expiry, maxEntries)
 		sh.isChanged = sh.isChanged || sh.recent.floor != floor
 	})
 }

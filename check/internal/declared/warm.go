@@ -18,8 +18,8 @@ func (s *Store) WarmShard(subject uint64, lines *prefetch.List) {
 // WarmHeads is the second step.
 func (s *Store) WarmHeads(e *Event, lines *prefetch.List) {
 	sh := s.lock(e.Subject)
-	if len(sh.recent.buckets) > 0 {
-		lines.AddRange(unsafe.Pointer(sh.recent.bucketOf(e.id())), int(bucketBytes))
+	if places := sh.recent.placesOf(e.id()); places != nil {
+		lines.AddRange(unsafe.Pointer(&places[0]), int(probes/2*entryBytes))
 	}
 	sh.tiles.warmHead(e.Subject, lines)
 	sh.totals.warmHead(e.Subject, lines)

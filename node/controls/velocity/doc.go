@@ -1,5 +1,5 @@
-// Package velocity persists a node's payment counters ([check.VelocityCounters]). After a restart or a
-// crash, at most the last minute of counts is lost.
+// Package velocity persists a node's payment counters ([check.VelocityCounters]). A crash loses at most
+// the last minute of counts, which package fills takes from the stored decisions.
 //
 // Counters are kept per subject, such as a payer or payee. A payment check never waits for the
 // disk: it only marks its subjects as changed. The changed subjects are written out at least every

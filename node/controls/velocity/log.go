@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/risknet/risknet/check"
@@ -50,6 +51,8 @@ const (
 	// maxSaveGap is the longest interval that an incremental save can cover. After a longer
 	// interval the clock may have jumped, so everything is written.
 	maxSaveGap = 90 * time.Second
+	// maxCheckTime is how long after reading the clock a check may change the counters.
+	maxCheckTime = time.Second
 	// syncBytes limits the bytes written between syncs, because a large sync would stall Raft's
 	// writes.
 	syncBytes = 1 << 20
@@ -79,6 +82,8 @@ type Log struct {
 	// mu lets a backup save and list the files while Run is running. It guards the following fields.
 	mu       sync.Mutex
 	restorer *check.Restorer // nil once loading is complete
+
+	savedUntil atomic.Int64 // see SavedUntil
 
 	keepUntil map[uint32]time.Time // by file number; see keepUnreadFile
 
@@ -161,13 +166,21 @@ func pauseAfter(written int64) time.Duration {
 // bytes written. If the write fails, Save logs one alarm and the next save writes everything.
 func (l *Log) Save() int64 { return l.save(true) }
 
+// SavedUntil returns the time before which all checks are saved, in Unix milliseconds. It is 0 before the first save,
+// and stays the same while the node is idle.
+func (l *Log) SavedUntil() int64 { return l.savedUntil.Load() }
+
 // Close saves any changes and closes the file.
 func (l *Log) Close() error {
-	if l == nil {
-		return nil
+	if l != nil {
+		l.save(false)
 	}
-	l.save(false)
-	if l.file == nil {
+	return l.Abandon()
+}
+
+// Abandon closes the file without saving.
+func (l *Log) Abandon() error {
+	if l == nil || l.file == nil {
 		return nil
 	}
 	err := l.file.Close()
@@ -175,7 +188,7 @@ func (l *Log) Close() error {
 	return err
 }
 
-// save writes the changes. If continuePass is set, it also advances the current pass.
+// save writes the changes. If continuePass is set, it also advances the current pass. Otherwise it is the last save.
 func (l *Log) save(continuePass bool) int64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -193,6 +206,11 @@ func (l *Log) save(continuePass bool) int64 {
 	written, err := l.write(now.UnixMilli(), continuePass || writeAll, writeAll)
 	if err == nil {
 		l.savedAt = now
+		if !continuePass {
+			l.savedUntil.Store(now.UnixMilli() + 1)
+		} else if written > 0 {
+			l.savedUntil.Store(now.Add(-maxCheckTime).UnixMilli())
+		}
 	}
 	if err != nil && !l.isFailing {
 		l.opts.Logger.Error("alarm", "error", fmt.Errorf("the velocity counters cannot be saved, so a restart would lose them: %w", err))

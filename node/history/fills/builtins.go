@@ -72,6 +72,9 @@ func (k *Keeper) startBuiltInJobs(ctx context.Context, programs []*rules.Program
 	if k.checker.VelocityCounters().IsRestoring() {
 		return // a saved payment would not be recognized among the merged ones
 	}
+	if k.startRecount(ctx, programs); k.checker.VelocityCounters().IsRecounting() {
+		return
+	}
 	now, groups := k.now(), map[int]map[string]*series{}
 	for name, s := range k.series {
 		mayRepeat := s.RepeatFrom != 0 && len(k.siblings) >= len(k.nodes)-1 && now-s.FilledAt > margin

@@ -8,6 +8,7 @@
 //   - keeper.go: follows the rules, and starts the jobs
 //   - gaps.go, replay.go: find and close the gaps of declared counters
 //   - builtins.go: fills built-in counters
+//   - crash.go: counts again what built-in counters have lost in a crash
 //   - siblings.go: lists and copies declared counters. A counter can reach further back than any stored decision.
 //   - files.go: saves them. A save writes a whole counter, so a large one is saved rarely, and relies on the replay.
 //   - memory.go: keeps them within their memory

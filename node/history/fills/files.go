@@ -39,6 +39,8 @@ const (
 type manifest struct {
 	Filled []uint64
 	Series map[string]savedSeries
+	// SavedUntil is the time before which the saved built-in counters have all checks.
+	SavedUntil int64
 }
 
 // note is saved with a counter.
@@ -80,6 +82,9 @@ func (k *Keeper) load() {
 			k.series[name] = &series{savedSeries: saved}
 		}
 		k.publishSeries()
+		if m.SavedUntil != 0 {
+			k.oweRecount(m.SavedUntil)
+		}
 	}
 	for _, id := range k.savedIDs() {
 		file, err := os.Open(k.pathOf(id))
@@ -208,6 +213,7 @@ func (k *Keeper) saveManifest() {
 	for name, s := range k.series {
 		m.Series[name] = s.savedSeries
 	}
+	m.SavedUntil = k.savedUntil()
 	k.mu.Unlock()
 	slices.Sort(m.Filled)
 	data, _ := json.Marshal(m) // it has only numbers and texts
@@ -259,7 +265,7 @@ func (k *Keeper) saveIfChanged(c *counter) {
 	}
 }
 
-// Flush saves all changes. Call it after the last check.
+// Flush saves all changes. Call it after the last save of the built-in counters.
 func (k *Keeper) Flush() {
 	if k == nil || k.registry == nil || k.WriteError == nil {
 		return

@@ -36,6 +36,8 @@ type Dependencies struct {
 	OnFilled func()
 	// WriteError returns an error while the disk is too full for saving.
 	WriteError func() error
+	// SavedUntil returns the time before which this process has saved all built-in counts, or 0.
+	SavedUntil func() int64
 }
 
 // Keeper fills the counters of one node.
@@ -62,6 +64,7 @@ type Keeper struct {
 	siblings map[risk.ID]siblingCounters
 	nodes    []risk.ID // this one first
 	written  []byte    // the manifest on disk
+	recount  recount
 }
 
 // counter is a declared counter. Keeper.mu guards its fields.
@@ -101,6 +104,7 @@ func Open(e *env.Env, checker *check.Checker, dir string) *Keeper {
 	k.registry, k.budget = velocity.Declared()
 	k.wasEmpty = !velocity.IsRestoring()
 	k.isStarting.Store(true)
+	k.recount.from = k.now()
 	k.load()
 	return k
 }
@@ -147,7 +151,7 @@ func (k *Keeper) repeat(ctx context.Context, work func(context.Context)) {
 
 func (k *Keeper) awaitChange(ctx context.Context, old *check.View) {
 	interval := stepInterval
-	if k.isStarting.Load() {
+	if k.isStarting.Load() || k.checker.VelocityCounters().IsRecounting() {
 		interval = startingInterval
 	}
 	timer := time.NewTimer(interval)
@@ -253,5 +257,5 @@ func (k *Keeper) IsCatchingUp() bool {
 			return true
 		}
 	}
-	return false
+	return k.checker.VelocityCounters().IsRecounting()
 }

@@ -62,6 +62,10 @@ func (s *Service) surveyNodes(ctx context.Context, req *apiv1.SurveyHistoryReque
 	if err != nil {
 		return nil, err
 	}
+	return s.surveyWith(ctx, siblings, req, timeout)
+}
+
+func (s *Service) surveyWith(ctx context.Context, siblings []*risk.NodeRecord, req *apiv1.SurveyHistoryRequest, timeout time.Duration) (_ []*nodeHistory, err error) {
 	callCtx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	nodes := []*nodeHistory{{id: s.ID, local: s}}

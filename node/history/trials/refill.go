@@ -51,9 +51,22 @@ type Replay struct {
 
 // OpenHistory asks the nodes what they have stored since a time.
 func (s *Service) OpenHistory(ctx context.Context, from int64) (*History, error) {
+	siblings, err := s.Siblings()
+	if err != nil {
+		return nil, err
+	}
+	return s.openHistory(ctx, siblings, from)
+}
+
+// OpenOwnHistory is like OpenHistory, without the siblings.
+func (s *Service) OpenOwnHistory(ctx context.Context, from int64) (*History, error) {
+	return s.openHistory(ctx, nil, from)
+}
+
+func (s *Service) openHistory(ctx context.Context, siblings []*risk.NodeRecord, from int64) (*History, error) {
 	h := &History{service: s, Oldest: s.Now().UnixMilli(), Checks: checklog.ChecksPerMark}
 	var err error
-	h.nodes, err = s.surveyNodes(ctx, &apiv1.SurveyHistoryRequest{FromMs: max(0, from), ToMs: h.Oldest + oneDay, Limit: surveyedChecks}, surveyTimeout)
+	h.nodes, err = s.surveyWith(ctx, siblings, &apiv1.SurveyHistoryRequest{FromMs: max(0, from), ToMs: h.Oldest + oneDay, Limit: surveyedChecks}, surveyTimeout)
 	if err != nil && !errors.Is(err, answers.ErrDecisionsOff) {
 		return nil, err
 	}
@@ -99,7 +112,8 @@ func (h *History) Replay(ctx context.Context, job Replay) (done []risk.ID, err e
 		counters.replay.Add(record.Data, counters.countIfServed, func(id, institution string) *apiv1.Decision {
 			return node.fetch(ctx, id, institution)
 		})
-		return true
+		err = job.Into.EndRecord()
+		return err == nil
 	})
 	if err = cmp.Or(err, ctx.Err()); err != nil {
 		return nil, err
