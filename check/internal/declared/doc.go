@@ -11,6 +11,7 @@
 //   - sightings.go: the distinct identifiers.
 //   - recent.go: what each payment of the last day has contributed. So applying an event twice changes nothing, and
 //     nodes that get the same events in different orders agree (state.go).
+//   - lists.go, arena.go: the table of which the first three are made.
 //   - lost.go: upper bounds for the subjects that were evicted.
 //
 // A shard is saved with its recent payments (file.go). Replaying the decisions since then therefore repairs a crash

@@ -64,9 +64,7 @@ func (s *Store) Write(w io.Writer, note any, isSaved bool) (err error) {
 func (sh *shard) append(data []byte) []byte {
 	data = appendTable(data, []int64{sh.recent.floor, sh.recent.evictedUntil})
 	data = appendTable(data, sh.recent.entries)
-	data = appendTable(appendTable(data, sh.tiles.heads), sh.tiles.items)
-	data = appendTable(appendTable(data, sh.totals.heads), sh.totals.items)
-	data = appendTable(appendTable(data, sh.sightings.heads), sh.sightings.items)
+	data = appendLists(appendLists(appendLists(data, &sh.tiles), &sh.totals), &sh.sightings)
 	for _, b := range sh.lost {
 		data = appendTable(appendTable(data, []int64{b.until}), b.cells)
 	}
@@ -99,8 +97,27 @@ func readTable[T any](data *[]byte, into *[]T) bool {
 	return true
 }
 
+// appendLists writes the heads, the number of chunks, and the chunks. Free places are lost until the next rebuild.
+func appendLists[T any](data []byte, l *lists[T]) []byte {
+	data = appendTable(appendTable(data, l.heads), []uint8{uint8(len(l.items.chunks))})
+	for _, chunk := range l.items.chunks {
+		data = appendTable(data, chunk)
+	}
+	return data
+}
+
 func readLists[T any](data *[]byte, l *lists[T]) bool {
-	return readTable(data, &l.heads) && readTable(data, &l.items) && l.isValid()
+	var chunks []uint8
+	if !readTable(data, &l.heads) || !readTable(data, &chunks) || len(chunks) != 1 {
+		return false
+	}
+	l.items.chunks = make([][]T, chunks[0])
+	for i := range l.items.chunks {
+		if !readTable(data, &l.items.chunks[i]) {
+			return false
+		}
+	}
+	return l.isValid()
 }
 
 func (sh *shard) read(data []byte) bool {

@@ -6,17 +6,17 @@ import (
 	"unsafe"
 )
 
-// lists maps keys to short lists, which share one array. A list that outgrows its place moves to the end of that
-// array, and a rebuild closes the holes. So adding to a list rarely allocates.
+// lists maps keys to short lists. A list that outgrows its place moves to one of twice the size, and a rebuild frees
+// what has expired. So adding to a list rarely allocates.
 type lists[T any] struct {
 	heads []head // open addressing; at most four fifths are used
 	used  int
-	items []T
+	items arena[T]
 }
 
 type head struct {
 	key              uint64 // 0 for a free slot
-	offset           uint32
+	place            place
 	length, capacity uint16
 }
 
@@ -24,9 +24,10 @@ const (
 	spareHeadsPercent = 175
 	minSpare          = 8
 	maxListLength     = math.MaxUint16 / 2
+	sampledHeads      = 32
 )
 
-// spareItemsPercent says how much room a rebuild leaves. Less would cost more rebuilds, but it keeps a yearly limit
+// spareItemsPercent says how much room there is after growing. Less is slower, but it keeps a yearly limit
 // below 64 bytes for each identifier.
 func spareItemsPercent[T any]() int {
 	if _, isTotal := any((*T)(nil)).(*total); isTotal {
@@ -57,10 +58,10 @@ func (l *lists[T]) find(key uint64) *head {
 }
 
 func (l *lists[T]) of(h *head) []T {
-	if h == nil {
+	if h == nil || h.key == 0 {
 		return nil
 	}
-	return l.items[h.offset:][:h.length]
+	return l.items.at(h.place, int(h.length))
 }
 
 func (l *lists[T]) get(key uint64) []T { return l.of(l.find(key)) }
@@ -86,30 +87,48 @@ func (l *lists[T]) extend(key uint64, prune pruner[T]) []T {
 }
 
 func (l *lists[T]) makeRoom(key uint64, h *head, prune pruner[T]) *head {
-	capacity := 1
 	if h != nil && h.key != 0 {
 		h.length = uint16(len(prune(key, l.of(h))))
 		if int(h.length) <= int(h.capacity)*3/4 || h.capacity > maxListLength {
 			return h
 		}
-		capacity = 2 * int(h.capacity)
 	}
-	switch {
-	case h == nil || len(l.items)+capacity > cap(l.items):
-		l.rebuild(capacity, prune)
+	if h == nil || h.key == 0 && (l.used+1)*5 > len(l.heads)*4 {
+		if !l.rebuildIfStale(prune) {
+			l.growHeads()
+		}
 		h = l.find(key)
-	case h.key == 0 && (l.used+1)*5 > len(l.heads)*4:
-		l.growHeads()
+	} else if _, hasRoom := l.items.next(h.nextCapacity()); !hasRoom && l.rebuildIfStale(prune) {
 		h = l.find(key)
 	}
-	if h.key == 0 {
+	old := *h
+	*h = head{key, l.items.take(old.nextCapacity()), old.length, uint16(old.nextCapacity())}
+	if old.key == 0 {
 		l.used++
+	} else {
+		copy(l.of(h), l.of(&old))
+		l.items.release(old.place, int(old.capacity))
 	}
-	old, end := l.of(h), len(l.items)
-	l.items = l.items[:end+capacity]
-	copy(l.items[end:], old)
-	*h = head{key, uint32(end), h.length, uint16(capacity)}
 	return h
+}
+
+func (h *head) nextCapacity() int { return 1 << bits.Len16(h.capacity) }
+
+// rebuildIfStale rebuilds the table if a sample has lost a quarter of its items.
+func (l *lists[T]) rebuildIfStale(prune pruner[T]) bool {
+	before, after := 0, 0
+	for i := range min(len(l.heads), sampledHeads) {
+		if h := &l.heads[i]; h.key != 0 {
+			before += max(1, int(h.length))
+			h.length = uint16(len(prune(h.key, l.of(h))))
+			after += int(h.length)
+		}
+	}
+	isStale := after*4 < before*3
+	if isStale {
+		l.rebuild(1, prune)
+	}
+	return isStale
 }
 
 // growHeads leaves the lists where they are.
@@ -123,8 +142,8 @@ func (l *lists[T]) growHeads() {
 	}
 }
 
-// rebuild prunes all lists, drops the empty ones, and leaves room for more items.
-func (l *lists[T]) rebuild(room int, prune pruner[T]) {
+// rebuild prunes all lists, and drops the empty ones. It leaves room for newKeys, which is 0 or 1.
+func (l *lists[T]) rebuild(newKeys int, prune pruner[T]) {
 	keys, items := 0, 0
 	for i := range l.heads {
 		if h := &l.heads[i]; h.key != 0 {
@@ -134,16 +153,16 @@ func (l *lists[T]) rebuild(room int, prune pruner[T]) {
 		}
 	}
 	old := *l
-	if *l = (lists[T]{used: keys}); keys+room == 0 {
+	if *l = (lists[T]{used: keys}); keys+newKeys == 0 {
 		return
 	}
 	l.heads = make([]head, keys*spareHeadsPercent/100+minSpare)
-	l.items = make([]T, 0, items*spareItemsPercent[T]()/100+room+minSpare)
+	l.items.grow(items * 5 / 4)
 	for _, h := range old.heads {
 		if h.length > 0 {
-			end := len(l.items)
-			l.items = append(l.items, old.of(&h)...)[:end+int(h.capacity)]
-			h.offset = uint32(end)
+			list := old.of(&h)
+			h.place = l.items.take(int(h.capacity))
+			copy(l.of(&h), list)
 			*l.find(h.key) = h
 		}
 	}
@@ -151,14 +170,14 @@ func (l *lists[T]) rebuild(room int, prune pruner[T]) {
 
 func (l *lists[T]) bytes() int64 {
 	var item T
-	return int64(len(l.heads))*int64(unsafe.Sizeof(head{})) + int64(cap(l.items))*int64(unsafe.Sizeof(item))
+	return int64(len(l.heads))*int64(unsafe.Sizeof(head{})) + int64(l.items.capacity())*int64(unsafe.Sizeof(item))
 }
 
 // isValid reports whether a loaded table is safe to use.
 func (l *lists[T]) isValid() bool {
 	used := 0
 	for _, h := range l.heads {
-		if h.length > h.capacity || int(h.offset)+int(h.capacity) > len(l.items) || (h.key == 0) != (h.capacity == 0) {
+		if h.length > h.capacity || h.key != 0 && !l.items.has(h.place, int(h.capacity)) || (h.key == 0) != (h.capacity == 0) {
 			return false
 		}
 		used += min(1, int(h.capacity))

@@ -6,7 +6,7 @@ import (
 )
 
 // recent holds the entries of the last day's payments. An entry takes the first free one of the probes places from its
-// home. The table doubles up to a limit, and then replaces the oldest of those places. So an entry is missing only if
+// home. The table grows up to a limit, and then replaces the oldest of those places. So an entry is missing only if
 // its places have newer ones, or if it is from before the floor.
 type recent struct {
 	entries      []entry
@@ -15,7 +15,7 @@ type recent struct {
 }
 
 const (
-	// probes lets the table get about a third full before it doubles. More would slow down a full table.
+	// probes lets the table get about a third full before it grows. More would slow down a full table.
 	probes     = 8
 	minEntries = probes
 	entryBytes = int64(unsafe.Sizeof(entry{}))
@@ -69,7 +69,7 @@ func (r *recent) add(e *entry, expiry int64, maxEntries int) {
 	}
 	victim := r.victim(e.id(), expiry)
 	for victim.tag != 0 && victim.seen >= expiry && len(r.entries) < maxEntries {
-		r.resize(min(2*len(r.entries), maxEntries), expiry, maxEntries)
+		r.resize(nextSize(len(r.entries), maxEntries), expiry, maxEntries)
 		victim = r.victim(e.id(), expiry)
 	}
 	if victim.seen < expiry {
@@ -80,6 +80,14 @@ func (r *recent) add(e *entry, expiry int64, maxEntries int) {
 	if victim.seen <= e.seen {
 		*victim = *e
 	}
+}
+
+// nextSize returns about four times the size, and ends at the limit with a full step.
+func nextSize(size, limit int) int {
+	for limit/4 >= 2*size {
+		limit /= 4
+	}
+	return limit
 }
 
 // resize also drops the entries before expiry.

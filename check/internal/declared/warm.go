@@ -39,6 +39,7 @@ func (s *Store) WarmLists(subject uint64, lines *prefetch.List) {
 func (l *lists[T]) warmHead(key uint64, lines *prefetch.List) {
 	if len(l.heads) > 0 {
 		prefetch.Add(lines, &l.heads[l.home(key)])
+		lines.AddRange(unsafe.Pointer(unsafe.SliceData(l.items.chunks)), len(l.items.chunks)*int(unsafe.Sizeof(l.heads)))
 	}
 }
 
@@ -48,12 +49,17 @@ func (l *lists[T]) warmList(key uint64, lines *prefetch.List) {
 	if h == nil {
 		return
 	}
-	var item T
-	size, start := int(unsafe.Sizeof(item)), unsafe.Pointer(unsafe.SliceData(l.items))
 	if h.key != 0 {
-		lines.AddRange(unsafe.Add(start, int(h.offset)*size), int(min(h.length+1, h.capacity))*size)
+		l.warmPlace(h.place, int(min(h.length+1, h.capacity)), lines)
 	}
-	if h.length == h.capacity && len(l.items) < cap(l.items) {
-		lines.AddRange(unsafe.Add(start, len(l.items)*size), min(int(h.length)+1, cap(l.items)-len(l.items))*size)
+	if h.length == h.capacity {
+		if next, hasRoom := l.items.next(h.nextCapacity()); hasRoom {
+			l.warmPlace(next, int(h.length)+1, lines)
+		}
 	}
+}
+
+func (l *lists[T]) warmPlace(p place, length int, lines *prefetch.List) {
+	list := l.items.at(p, length)
+	lines.AddRange(unsafe.Pointer(&list[0]), length*int(unsafe.Sizeof(list[0])))
 }
