@@ -32,10 +32,10 @@ type shard struct {
 	mu        sync.Mutex
 	isChanged bool
 	recent    recent
-	tiles     lists[tile]
-	totals    lists[total]
-	sightings lists[sighting]
 	lost      []bounds
+	tiles     lists[tile]
+	sightings lists[sighting]
+	totals    lists[total]
 }
 
 // NewStore returns an empty store.

@@ -12,7 +12,15 @@ import (
 // WarmShard is the first step.
 func (s *Store) WarmShard(subject uint64, lines *prefetch.List) {
 	sh := &s.shards[subject%shards]
-	lines.AddRange(unsafe.Pointer(sh), int(unsafe.Sizeof(*sh)))
+	switch start := unsafe.Pointer(sh); {
+	case s.hasTotals:
+		lines.AddRange(start, int(unsafe.Offsetof(sh.tiles)))
+		lines.AddRange(unsafe.Pointer(&sh.totals), int(unsafe.Sizeof(sh.totals)))
+	case s.shape.HasDistinct:
+		lines.AddRange(start, int(unsafe.Offsetof(sh.totals)))
+	default:
+		lines.AddRange(start, int(unsafe.Offsetof(sh.sightings)))
+	}
 }
 
 // WarmHeads is the second step.
@@ -21,24 +29,37 @@ func (s *Store) WarmHeads(e *Event, lines *prefetch.List) {
 	if places := sh.recent.placesOf(e.id()); places != nil {
 		lines.AddRange(unsafe.Pointer(&places[0]), int(probes/2*entryBytes))
 	}
-	sh.tiles.warmHead(e.Subject, lines)
-	sh.totals.warmHead(e.Subject, lines)
-	sh.sightings.warmHead(e.Subject, lines)
+	if s.hasTotals {
+		sh.totals.warmHead(e.Subject, lines)
+	} else {
+		sh.tiles.warmHead(e.Subject, lines)
+	}
+	if s.shape.HasDistinct {
+		sh.sightings.warmHead(e.Subject, lines)
+	}
 	sh.mu.Unlock()
 }
 
 // WarmLists is the last step.
 func (s *Store) WarmLists(subject uint64, lines *prefetch.List) {
 	sh := s.lock(subject)
-	sh.tiles.warmList(subject, lines)
-	sh.totals.warmList(subject, lines)
-	sh.sightings.warmList(subject, lines)
+	if s.hasTotals {
+		sh.totals.warmList(subject, lines)
+	} else {
+		sh.tiles.warmList(subject, lines)
+	}
+	if s.shape.HasDistinct {
+		sh.sightings.warmList(subject, lines)
+	}
 	sh.mu.Unlock()
 }
 
+// usualProbes is how many heads the search for a new key reads.
+const usualProbes = 5
+
 func (l *lists[T]) warmHead(key uint64, lines *prefetch.List) {
 	if len(l.heads) > 0 {
-		prefetch.Add(lines, &l.heads[l.home(key)])
+		lines.AddRange(unsafe.Pointer(&l.heads[l.home(key)]), usualProbes*int(unsafe.Sizeof(head{})))
 		lines.AddRange(unsafe.Pointer(unsafe.SliceData(l.items.chunks)), len(l.items.chunks)*int(unsafe.Sizeof(l.heads)))
 	}
 }
