@@ -44,7 +44,7 @@ var ErrNoUnit = problem.Errorf("so it may be in yuan or in fen; %s",
 
 // ParseMinor parses an amount in unit a and returns it in minor units.
 func (a AmountUnit) ParseMinor(text string) (int64, error) {
-	normalised := strings.TrimSpace(norm.NFKC.String(text))
+	normalised := normaliseAmount(text)
 	number := strings.TrimSpace(strings.TrimRight(strings.TrimLeft(normalised, "¥$€£ "), "元 "))
 	if number != "" && !listfile.IsDigits(number) {
 		number = yuanCode.ReplaceAllString(number, "")
@@ -67,6 +67,15 @@ func (a AmountUnit) ParseMinor(text string) (int64, error) {
 		return 0, problem.Errorf("%q is too large for an amount", mask.Text(text))
 	}
 	return n, nil
+}
+
+// normaliseAmount also removes the plus sign that a bank's statement has.
+func normaliseAmount(text string) string {
+	text = strings.TrimSpace(norm.NFKC.String(text))
+	if before, after, _ := strings.Cut(text, "+"); after != "" && !strings.ContainsAny(before, "0123456789-") {
+		return before + after
+	}
+	return text
 }
 
 // yuanCode matches the code of the yuan before or after an amount.
@@ -127,17 +136,35 @@ func refuseYuanInOtherCurrency(columns []Column, row *Row, currency string) erro
 	return nil
 }
 
+// For returns a, or else the unit that a table declares. The plain title "amount" gives no unit, which means whole fen.
+// Any other title without a unit is an error, because a wrong guess would be off by a factor of 100.
+func (a AmountUnit) For(rows *RowReader) (AmountUnit, error) {
+	index := slices.IndexFunc(rows.Columns, func(c Column) bool { return c.Field == "amount" })
+	if a != "" || index < 0 {
+		return a, nil
+	}
+	switch title := rows.Columns[index].Name; {
+	case rows.InYuan():
+		return AmountsYuan, nil
+	case listfile.TitleSaysMinorUnits(title):
+		return AmountsFen, nil
+	case strings.EqualFold(strings.TrimPrefix(strings.TrimSpace(norm.NFKC.String(title)), "payment."), "amount"):
+		return "", nil
+	default:
+		return "", problem.Errorf("amount: the column %q does not say whether it is in yuan or in fen; %s", title,
+			problem.Remedy("use --amounts yuan or --amounts fen", "choose the unit of the amounts in the form"))
+	}
+}
+
 // withAmountUnit returns a copy of c that uses the unit declared by the file, unless the caller
 // specified one. If there is no unit and the first rows contain an ambiguous amount, it returns an
 // error.
 func (c *Checker) withAmountUnit(rows *RowReader) (*Checker, error) {
 	checker := *c
 	rows.SetDefaultUnit(string(c.Template.Amounts))
-	if checker.Template.Amounts == "" && rows.InYuan() {
-		checker.Template.Amounts = AmountsYuan
-	}
-	if !checker.Template.lacksUnit(rows) {
-		return &checker, nil
+	var err error
+	if checker.Template.Amounts, err = c.Template.Amounts.For(rows); err != nil || !checker.Template.lacksUnit(rows) {
+		return &checker, err
 	}
 	for _, row := range rows.Peek() {
 		if err := findAmbiguousAmount(rows.Columns, &row); err != nil {
@@ -155,8 +182,8 @@ func (c *Checker) withAmountUnit(rows *RowReader) (*Checker, error) {
 // ambiguous amount after it has treated the earlier amounts as minor units.
 func (c *Checker) ValidateAmountUnit(rows *RowReader) error {
 	rows.SetDefaultUnit(string(c.Template.Amounts))
-	if rows.InYuan() || !c.Template.lacksUnit(rows) {
-		return nil
+	if unit, err := c.Template.Amounts.For(rows); err != nil || unit != "" || !c.Template.lacksUnit(rows) {
+		return err
 	}
 	for {
 		row, err := rows.Next()
@@ -227,7 +254,7 @@ func Money(text, currency string) (int64, error) {
 	if err != nil {
 		return 0, err
 	}
-	normalised := strings.TrimSpace(norm.NFKC.String(text))
+	normalised := normaliseAmount(text)
 	if err := ValidateCurrencySymbol(normalised, currency); err != nil {
 		return 0, err
 	}

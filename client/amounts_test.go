@@ -127,3 +127,31 @@ func TestDecimalAmountWithoutUnitStopsRun(t *testing.T) {
 		})
 	}
 }
+
+func TestUnitOfATableIsNeverGuessed(t *testing.T) {
+	const refused = -1
+	for _, c := range []struct {
+		title, cell string
+		flag        client.AmountUnit
+		want        int64
+	}{
+		{"amount", "800", "", 800}, {"Amount", "+800", "", 800}, {"amount", "100.00", "", refused},
+		{"金额", "800", "", refused}, {"交易金额", "8.00", "", refused}, {"分期金额", "800", "", refused},
+		{"金额", "800", client.AmountsFen, 800}, {"金额", "+12.50", client.AmountsYuan, 1250},
+		{"金额(元)", "¥+800", "", 80000}, {"金额（分）", "800.00", "", 800},
+	} {
+		options := client.RowOptions{Format: "csv", Columns: []client.Column{{Name: c.title, Field: "amount"}}}
+		rows, err := client.NewRowReader(strings.NewReader("ip,"+c.title+"\n203.0.113.9,"+c.cell+"\n"), client.PaymentRowOptions(options))
+		if err != nil {
+			t.Fatal(err)
+		}
+		unit, err := c.flag.For(rows)
+		got, parseErr := unit.ParseMinor(c.cell)
+		if err != nil || parseErr != nil {
+			got = refused
+		}
+		if got != c.want {
+			t.Errorf("%s under %s with unit %q is %d fen, want %d", c.cell, c.title, c.flag, got, c.want)
+		}
+	}
+}

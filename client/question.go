@@ -64,9 +64,11 @@ var paymentFields = map[string]func(*apiv1.Payment, string) error{
 	"transaction_id": func(p *apiv1.Payment, v string) error {
 		return setText(&p.TransactionId, listfile.NormaliseOrderNumber(v), risk.MaxNameBytes)
 	},
-	"time":           func(p *apiv1.Payment, v string) error { return parseInto(&p.TimeMs, v, parseLocalTime) },
-	"amount":         func(p *apiv1.Payment, v string) error { return parseInto(&p.Amount, v, AmountUnit("").ParseMinor) },
-	"amount_decimal": func(p *apiv1.Payment, v string) error { return setText(&p.AmountDecimal, v, risk.MaxNameBytes) },
+	"time":   func(p *apiv1.Payment, v string) error { return parseInto(&p.TimeMs, v, parseLocalTime) },
+	"amount": func(p *apiv1.Payment, v string) error { return parseInto(&p.Amount, v, AmountUnit("").ParseMinor) },
+	"amount_decimal": func(p *apiv1.Payment, v string) error {
+		return setText(&p.AmountDecimal, strings.TrimPrefix(v, "+"), risk.MaxNameBytes)
+	},
 	"currency": func(p *apiv1.Payment, v string) error {
 		return setISOCode(&p.Currency, v, risk.IsCurrency, errCurrency)
 	},

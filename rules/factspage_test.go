@@ -100,7 +100,7 @@ A fact about a subject is written as ` + "`SUBJECT.FACT`" + `, as in ` + "`payee
 		}
 		fmt.Fprintf(page, "| `%s` | %s | %s | %s | %s |\n", g.Name, subjects, g.Type, g.Doc, g.Chinese)
 	}
-	page.WriteString("\nA habit is a subject's usual payment amount. A node keeps it for six months. Counts, amounts, counterparties and habits are computed from the checks on all of an institution's nodes (see `dynamics` in the [settings](settings.md#dynamics)), so they differ between institutions. A guest has its own values, and checks from other institutions get none. These values survive a restart, except for at most the last minute. While a node is still loading or copying them, its responses indicate this in a reason with the id `input`. During loading, a check that reads a limit is `stale` instead.\n" + velocityText)
+	page.WriteString("\nA habit is a subject's usual payment amount. A node keeps it for six months. Counts, amounts, counterparties and habits are computed from the checks on all of an institution's nodes (see `dynamics` in the [settings](settings.md#dynamics)), so they differ between institutions. A guest has its own values, and checks from other institutions get none. These values survive a restart. While a node is still loading or copying them, its responses indicate this in a reason with the id `input`. During loading, a check that reads a limit is `stale` instead.\n" + velocityText)
 }
 
 const velocityText = `

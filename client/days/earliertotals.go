@@ -258,7 +258,7 @@ func (s *SettlementReader) ReadTotals(rows *client.RowReader) ([]figures.Figure,
 			return nil, problem.Errorf("column: %q uses a unit such as thousands; write each count in full, and remove the unit from the column title", c.Name)
 		}
 	}
-	unit, err := s.amountUnit(rows.Columns)
+	unit, err := s.Amounts.For(rows)
 	if err != nil {
 		return nil, err
 	}

@@ -10,8 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"golang.org/x/text/unicode/norm"
-
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/client/listfile"
@@ -78,7 +76,7 @@ func (s *SettlementReader) ReadPayments(rows *client.RowReader) error {
 				"select the column with NAME=%s under “Columns”", "transaction_id"))
 	}
 	s.zone = rows.Zone()
-	unit, err := s.amountUnit(rows.Columns)
+	unit, err := s.Amounts.For(rows)
 	if err != nil {
 		return err
 	}
@@ -107,28 +105,6 @@ func (s *SettlementReader) ReadPayments(rows *client.RowReader) error {
 			s.Reject(row.Line, err)
 		}
 	}
-}
-
-// amountUnit returns the unit of the amount column. The plain title "amount" means fen (cents). Any
-// other title without a unit is an error, because a wrong guess would silently change the totals by
-// a factor of 100.
-func (s *SettlementReader) amountUnit(columns []client.Column) (client.AmountUnit, error) {
-	index := slices.IndexFunc(columns, func(c client.Column) bool { return c.Field == "amount" })
-	if s.Amounts != "" || index < 0 {
-		return s.Amounts, nil
-	}
-	title := strings.ToLower(norm.NFKC.String(columns[index].Name))
-	titleHas := func(words ...string) bool {
-		return slices.ContainsFunc(words, func(word string) bool { return strings.Contains(title, word) })
-	}
-	switch {
-	case strings.TrimSpace(title) == "amount" || titleHas("分", "fen", "cent", "minor"):
-		return client.AmountsFen, nil
-	case titleHas("元", "yuan"):
-		return client.AmountsYuan, nil
-	}
-	return "", problem.Errorf("amount: the column %q does not say whether it is in yuan or in fen; %s", columns[index].Name,
-		problem.Remedy("use --amounts yuan or --amounts fen", "choose the unit of the amounts in the form"))
 }
 
 func (s *SettlementReader) add(columns []client.Column, row *client.Row, unit client.AmountUnit) error {

@@ -85,7 +85,7 @@ func (c *paymentCells) amountOf(row *client.Row, hasMajorUnits bool) (amount int
 	case text == "":
 		return 0, "", false
 	case decimal != "" || hasMajorUnits:
-		if amount, err = risk.ParseAmount(text, currency); err != nil {
+		if amount, err = risk.ParseAmount(strings.TrimPrefix(text, "+"), currency); err != nil {
 			amount, err = client.Money(text, currency)
 		}
 	case listfile.IsDigits(text):

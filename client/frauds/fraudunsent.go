@@ -30,9 +30,9 @@ func (u *unsentReports) add(line *fraudLine) {
 	}
 }
 
-// Err returns an error if [FraudFinder.Choose] found frauds, but could read the subject of none. With isStrict, an
-// unreachable node is an error too, and so is a fraud of the last week whose report was held back, or whose absence
-// shows that the file is outdated. The selected rows are valid in any case.
+// Err returns an error if [FraudFinder.Choose] found frauds, but could read the subject of none, or if the absence of
+// a fraud shows that the file is outdated. With isStrict, an unreachable node is an error too, and so is a fraud of the
+// last week whose report was held back. The selected rows are valid in any case.
 func (f *FraudFinder) Err(isStrict bool) error {
 	switch line, missed := f.unsent.heldBack, f.fraudMissedByExport(); {
 	case f.unsent.hasFraud && !f.unsent.hasSubject:
@@ -41,8 +41,8 @@ func (f *FraudFinder) Err(isStrict bool) error {
 	case isStrict && len(f.Unreachable()) > 0:
 		return problem.Errorf("strict: %s cannot be reached, so reports, downgrades or testimony may be missing; start that node, or have the hub remove it",
 			strings.Join(f.Unreachable(), ", "))
-	case isStrict && missed != "":
-		return problem.Errorf("strict: the file lacks the fraud %q, which was confirmed over a day ago; make sure that your export still runs, and has the transaction ids of your checks", missed)
+	case missed != "":
+		return problem.Errorf("file: lacks the fraud %q, which was confirmed over a day ago; make sure that your export still runs, and has the transaction ids of your checks", missed)
 	case isStrict && line != nil && f.evidence.search.Now()-line.Confirmed < recentFraud.Milliseconds():
 		return problem.Errorf("strict: the fraud in line %d needs attention: %s", line.Line, i18n.Pair("%[1]s", "%[2]s", line.Left, line.LeftInChinese))
 	}

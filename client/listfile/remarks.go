@@ -20,8 +20,10 @@ const quoteCutset = " \t\u00a0`'\""
 func normaliseRemark(text string) string { return strings.Trim(norm.NFKC.String(text), quoteCutset) }
 
 var (
-	// sumWord matches the first cell of a totals row, optionally preceded by a group name.
-	sumWord = regexp.MustCompile(`^(?i:(?:.+ )?(?:总计|合计|小计|累计|共计|总共|总数|总额|汇总|计数|(?:本页|本月|本日|当日)(?:合计|小计)|(?:sub|grand )?totals?|sum|count)\s*:?)$`)
+	// sumWord matches the first cell of a totals row, optionally preceded by a group name, or followed by a currency.
+	// A Chinese group without a space must be a known one, because 王小计 is a name.
+	sumWord = regexp.MustCompile(`^(?i:(?:.+ |(?:本[页月日期年]|当[日月]|[借贷]方|收入|支出|[收付退]款|交易|金额|\p{Han}{1,3}[币元镑])+)?` +
+		`(?:总计|合计|小计|累计|共计|总共|总数|总额|汇总|计数|(?:sub|grand )?totals?|sum|count)(?:金额|\s*\((?:\p{Han}{0,3}[币元镑]|(?-i:[A-Z]{3}))\)| (?-i:[A-Z]{3}))?\s*:?)$`)
 	// sumTitle matches the title of a column of sums.
 	sumTitle      = regexp.MustCompile(`^(?i:.*[总合共].*[数额量费笔金].*|(?:total|sum|count|number)\b.*)$`)
 	numberPattern = regexp.MustCompile(`^[-+]?[¥$]?[0-9][0-9,]*(?:\.[0-9]+)?\s*(?:%|[条笔户台个元]|CNY|RMB)?$`)

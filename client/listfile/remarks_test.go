@@ -52,3 +52,14 @@ func FuzzDottedNameIsNoRemark(f *testing.F) {
 		}
 	})
 }
+
+func TestTotalsAreToldFromNames(t *testing.T) {
+	for first, want := range map[string]bool{
+		"人民币合计": true, "本期借方合计:": true, "美元小计": true, "合计(人民币)": true, "合计金额": true, "Total CNY": true,
+		"王小计": false, "Total Oil": false, "discount": false,
+	} {
+		if got := isSumRow([]string{first, "40.00"}); got != want {
+			t.Errorf("a row that begins with %s is a total: %t, want %t", first, got, want)
+		}
+	}
+}

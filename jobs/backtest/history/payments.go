@@ -187,7 +187,7 @@ func (t *paymentTable) readAmount(cells []string, d *details) (amount, error) {
 	switch {
 	case !isMissing(text):
 		t.hasAmounts = true
-		t.hasDecimals = t.hasDecimals || strings.Trim(text, "-0123456789") != ""
+		t.hasDecimals = t.hasDecimals || strings.Trim(text, "+-0123456789") != ""
 	case !isMissing(firstFilled(cells, t.amountDecimal)):
 		text, unit = firstFilled(cells, t.amountDecimal), MajorUnits
 		t.remarks.Units = appendOnce(t.remarks.Units, unit)

@@ -31,7 +31,7 @@ func checkFile(cmd *cobra.Command, c *client.Client, o shared.CheckOptions) erro
 	if err != nil {
 		return err
 	}
-	if o.Question.Amounts == "" && !lines.InYuan() &&
+	if unit, err := o.Question.Amounts.For(lines); unit == "" && err == nil &&
 		slices.ContainsFunc(lines.Columns, func(c client.Column) bool { return c.Field == "amount" }) {
 		cli.Note(cmd, "amounts are read as fen (minor units); if they are in yuan, add --amounts yuan")
 	}

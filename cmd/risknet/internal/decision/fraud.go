@@ -113,7 +113,7 @@ as in "risknet list import".`,
 	f.BoolVar(&o.isComplete, "complete", false,
 		"declare that the file has every payment to its payees, so that deleted decisions hold no report back")
 	f.BoolVar(&o.isStrict, "strict", false,
-		"send what can be sent, then exit with 1 if a node was unreachable, the file is outdated, or a report on a fraud confirmed in the last week was held back")
+		"send what can be sent, then exit with 1 if a node was unreachable, or a report on a fraud confirmed in the last week was held back")
 	f.BoolVar(&o.dryRun, "dry-run", false, "show what would be reported, and send nothing")
 	f.BoolVar(&o.yes, "yes", false, "do not ask for confirmation")
 	for _, flag := range shared.ReportFlags {

@@ -33,8 +33,7 @@ value of the matching flag is used. If any line is invalid, nothing is sent. Ord
 marks as failed, closed or fully refunded are skipped.
 
 If the command is interrupted, run it again with the same file. It skips requests that were already
-sent. However, it sends withdrawn and lapsed requests again. To prevent that, remove their lines
-from the file first.`
+sent, unless they have lapsed. A withdrawn request is sent again only if you have changed its line.`
 
 // holdFile is a table of purchase orders. For each order, the user asks another institution (the
 // partner) to hold the money rather than pay it out.
@@ -275,6 +274,8 @@ func (line *holdLine) compareWithRequests(earlierHolds []*apiv1.Hold) error {
 	previous := slices.MaxFunc(earlierHolds, compareActiveThenNewest)
 	field, request := line.firstDifference(previous)
 	switch {
+	case previous.Withdrawn && (field == "" || field == "until"): // an end such as 30d differs in each run
+		line.coveredBy = previous
 	case previous.State == partner.Lapsed, previous.Withdrawn && previous.State != partner.Returned:
 		line.replaced = previous
 	case field == "":
@@ -430,11 +431,14 @@ func (s *sentHolds) summary(holds []*apiv1.Hold) string {
 	return cli.Tr("%s", counts)
 }
 
-// noteUnsentFields reports changed fields that were not sent because the partner had already
-// answered.
+// noteUnsentFields reports the lines that were not sent because their request was withdrawn, and changed fields that
+// were not sent because the partner had already answered.
 func noteUnsentFields(cmd *cobra.Command, lines []holdLine) {
 	for _, line := range lines {
-		if line.ignoredChangedField != "" {
+		if line.coveredBy.GetWithdrawn() && line.number != 0 {
+			cli.Note(cmd, "line %d: the request for order %s was withdrawn, and was not sent again; to repeat it, ask for this order without --file",
+				line.number, line.coveredBy.Order)
+		} else if line.ignoredChangedField != "" {
 			cli.Note(cmd, "line %d: the %s differs from the request that %s has already responded to, so the change was not sent; the hold on order %s is %s",
 				line.number, holdFieldNames[line.ignoredChangedField], line.coveredBy.Partner,
 				line.coveredBy.Order, i18n.Pair(line.coveredBy.State, fields.HoldStates.Text(line.coveredBy.State).Chinese()))

@@ -60,7 +60,7 @@ func AddNoSubjectsFlag(cmd *cobra.Command, q *client.Question) {
 }
 
 func AddAmountUnitFlag(cmd *cobra.Command, q *client.Question) {
-	cmd.Flags().Func("amounts", "unit of the amounts: `yuan` or fen (default: fen, and amounts with decimals are rejected)", func(name string) (err error) {
+	cmd.Flags().Func("amounts", "unit of the amounts: `yuan` or fen (default: as the header says, or whole fen under the header amount)", func(name string) (err error) {
 		q.Amounts, err = client.ParseAmountUnit(name)
 		return err
 	})
