@@ -79,21 +79,16 @@ func TestTheManualShowsEveryRow(t *testing.T) {
 	}
 }
 
-// The README's rows on speed must have exactly these figures, in this order.
+// The README's paragraph on speed must have exactly these figures, in this order.
 func TestTheReadmeHasTheMediansOfTheRawResults(t *testing.T) {
 	m := loadManualResults(t)
-	var want []string
-	for _, name := range []string{"payment-json-cpu", "payment-batch-cpu", "real-json", tailRowName("rest", 99)} {
-		want = append(want, formatValue(median(m.find(name).Ours)), formatValue(median(m.find(name).Theirs)))
-	}
-	speedRow := regexp.MustCompile(`(?m)^\| \[[^]]+\]\(docs/results/speed[^|]+(.*)$`)
-	figure := regexp.MustCompile(`\d+([,.]\d+)*`)
+	ours := func(row string) string { return formatValue(median(m.find(row).Ours)) }
+	const latencyLoad, payment = "300", "payment-json-cpu"
+	want := []string{ours("real-json"), latencyLoad, ours(tailRowName("rest", 99)), ours(payment), formatValue(median(m.find(payment).Theirs))}
+	paragraph := regexp.MustCompile(`docs/results/speed.*`)
+	figure := regexp.MustCompile(`\b\d+([,.]\d+)*`)
 	for _, path := range []string{"README.md", "README.zh-CN.md"} {
-		var got []string
-		for _, match := range speedRow.FindAllStringSubmatch(readText(t, path), -1) {
-			got = append(got, figure.FindAllString(match[1], -1)...)
-		}
-		if !slices.Equal(got, want) {
+		if got := figure.FindAllString(paragraph.FindString(readText(t, path)), -1); !slices.Equal(got, want) {
 			t.Errorf("%s has the figures %q on speed, want %q", path, got, want)
 		}
 	}

@@ -40,17 +40,3 @@ func TestReadmeHasTheSameBlocksInBothLanguages(t *testing.T) {
 		t.Errorf("the English blocks are\n%v\nbut the Chinese ones are\n%v", english, chinese)
 	}
 }
-
-func TestReadmeQuotesTheGuidesProgram(t *testing.T) {
-	program := func(path string) string {
-		blocks := readBlocks(t, path)
-		i := slices.IndexFunc(blocks, func(b guideBlock) bool { return b.kind == "python" })
-		if i < 0 {
-			t.Fatalf("%s has no Python program", path)
-		}
-		return blocks[i].text
-	}
-	if got, want := program(readme), program(tutorialPath("first-check")); got != want {
-		t.Errorf("the README shows\n%s\nbut the guide runs\n%s", got, want)
-	}
-}

@@ -204,7 +204,7 @@ func TestReadmeGuideAfterTheDemo(t *testing.T) {
 export GOMODCACHE="$(go env GOMODCACHE)" GOPATH="$TMPDIR/go" GOBIN=
 `
 	blocks := readBlocks(t, readme)[1:]
-	script := strings.Replace(buildScript(blocks), "mkdir -p try", `cd "$TMPDIR" && mkdir -p try`, 1)
+	script := strings.Replace(buildScript(blocks), "cat > ", `cd "$TMPDIR" && cat > `, 1)
 	out, err := runCommand(newReadersShell(ctx, t)(setup + script))
 	if err != nil {
 		t.Fatalf("%v:\n%s", err, out)
@@ -217,18 +217,18 @@ export GOMODCACHE="$(go env GOMODCACHE)" GOPATH="$TMPDIR/go" GOBIN=
 	}
 }
 
-// The README names the columns of a reader's own export, and says that rules suggest reads it too.
-func TestReadmeReplaysAFileWithItsColumns(t *testing.T) {
+// The guide names the columns of a reader's own export, and says that rules suggest reads it too.
+func TestGuideReplaysAFileWithItsColumns(t *testing.T) {
 	t.Parallel()
-	text, err := os.ReadFile(readme)
+	text, err := os.ReadFile(tutorialPath("replay"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	out, err := runGuide(await.Context(t), t.TempDir(), `set -e
-echo time,payer,payee,amount,fraud > payments.csv
-risknet replay generate --days 60 --customers 200 --card-days 2 | tail -n +2 | cut -d, -f2-6 >> payments.csv
-`+regexp.MustCompile(`risknet replay payments.csv .*`).FindString(string(text))+` --institutions 1
-risknet rules suggest payments.csv --currency CNY --amounts yuan --out own.yaml
+echo time,payer,payee,amount,fraud > history.csv
+risknet replay generate --days 60 --customers 200 --card-days 2 | tail -n +2 | cut -d, -f2-6 >> history.csv
+`+regexp.MustCompile(`risknet replay history.csv .*`).FindString(string(text))+` --institutions 1
+risknet rules suggest history.csv --currency CNY --amounts yuan --out own.yaml
 cat own.yaml
 `)
 	if err != nil || !strings.Contains(out, "stopped by risknet") || !strings.Contains(out, "mode: shadow") {

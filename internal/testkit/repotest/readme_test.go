@@ -3,7 +3,6 @@ package repotest
 import (
 	"os"
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -58,7 +57,7 @@ func TestReadmeFiguresMatchResults(t *testing.T) {
 // The Handbook's amount rule is not one of a node's default rules.
 func TestReadmeShowsSharingAtDefaultSettings(t *testing.T) {
 	results := strings.ReplaceAll(readText(t, "docs/results/sharing.md"), "**", "")
-	for _, run := range []string{"`ethereum`", "`ethereum`, `--delay 24h`", "`handbook`, `--without-amount-rule`", "`featurespace`"} {
+	for _, run := range []string{"`sample`", "`ethereum`", "`handbook`, `--without-amount-rule`", "`featurespace`"} {
 		row := regexp.MustCompile(`(?m)^\| ` + run + ` (\|.*)$`).FindStringSubmatch(results)
 		if row == nil {
 			t.Fatalf("docs/results/sharing.md has no row for %s", run)
@@ -71,32 +70,18 @@ func TestReadmeShowsSharingAtDefaultSettings(t *testing.T) {
 	}
 }
 
-// The README gives the false positives that a plain list adds for each further fraud that it stops.
-func TestReadmeGivesTheCostOfAPlainList(t *testing.T) {
-	const count = `([\d,]+)`
-	const share, cell = count + ` \(.*?\) +`, count + ` / ` + count + ` \| `
-	// Each pattern matches the frauds and false positives of risknet, and then those of the plain list.
-	patterns := []string{`(?s)\nrisknet  +` + share + share + `.*?plain blacklist, shared +` + share + share}
-	for _, legitimate := range []string{"1,160,258", "117,566"} { // the card data sets
-		patterns = append(patterns, legitimate+` \| `+cell+`[^|]+\| `+strings.TrimSpace(cell))
-	}
-	for _, path := range []string{"README.md", "README.zh-CN.md"} {
-		text := readText(t, path)
-		sentence := regexp.MustCompile("(?m)^.*`--code 12`.*$").FindString(text)
-		for _, pattern := range patterns {
-			match := regexp.MustCompile(pattern).FindStringSubmatch(text)
-			if match == nil {
-				t.Fatalf("nothing in %s matches %s", path, pattern)
-			}
-			figure := func(i int) float64 {
-				value, _ := parseFigure(numberPattern.FindStringSubmatch(match[i]))
-				return value
-			}
-			cost := strconv.FormatFloat((figure(4)-figure(2))/(figure(3)-figure(1)), 'f', 0, 64)
-			if !slices.Contains(numberPattern.FindAllString(sentence, -1), cost) {
-				t.Errorf("%s: by the figures %q, each further fraud costs %s payments, but it says: %s", path, match[1:], cost, sentence)
-			}
+// bench/sharing does not measure the sample. Its source is the output in the guide, whose commands a test runs.
+func TestSampleOnThePageOnSharingMatchesTheGuide(t *testing.T) {
+	guide, want := readText(t, "docs/start/replay.md"), ""
+	for _, policy := range []string{"risknet", "risknet without sharing", "plain blacklist without sharing", "plain blacklist, shared"} {
+		match := regexp.MustCompile(`(?m)^ ` + policy + ` +([\d,]+) \(.*?\) +([\d,]+) `).FindStringSubmatch(guide)
+		if match == nil {
+			t.Fatalf("the guide has no row for %s", policy)
 		}
+		want += " " + match[1] + " / " + match[2] + " |"
+	}
+	if results := strings.ReplaceAll(readText(t, "docs/results/sharing.md"), "**", ""); !strings.Contains(results, want) {
+		t.Errorf("docs/results/sharing.md lacks the guide's figures:%s", want)
 	}
 }
 
