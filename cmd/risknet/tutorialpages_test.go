@@ -15,10 +15,8 @@ var guideSteps = []string{
 
 const (
 	backtestReference = "../../docs/reference/backtest.md"
-	ruleExamples      = "../../docs/reference/rule-examples.md"
+	integratingGuide  = "../../docs/integrate/check.md"
 )
-
-const integratingGuide = "../../docs/integrate/check.md"
 
 func tutorialPath(name string) string { return "../../docs/start/" + name + ".md" }
 
@@ -75,7 +73,7 @@ func maskVolatile(actual string) string { return volatilePattern.ReplaceAllStrin
 
 // Only the English pages are run, so the Chinese pages must have identical blocks.
 func TestPagesHaveTheSameBlocksInBothLanguages(t *testing.T) {
-	pages := []string{integratingGuide, backtestReference, ruleExamples}
+	pages := []string{integratingGuide, backtestReference}
 	for _, name := range guideSteps {
 		pages = append(pages, tutorialPath(name))
 	}
