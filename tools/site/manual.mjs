@@ -31,21 +31,13 @@ function linksIn(part, page) {
   }))
 }
 
-// pagesOf returns the pages of a section of docs/README.md: those that the section's own index
-// lists, or else those that the section links to.
-function pagesOf(section) {
-  const links = linksIn(section, 'docs/README.md')
-  const index = links.find(({ target }) => englishName(target).endsWith('/README.md'))?.target
-  return index ? linksIn(read(index).match(/^- .*/gm).join('\n'), index) : links
-}
-
 // sidebar returns the headings of docs/README.md with their pages, so the site needs no list of its
 // own. A page appears only in the first section that has it.
 export function sidebar(locale) {
   const listed = new Set()
   const sections = read(sourceOf('docs/README.md', locale)).split(/^## /m).slice(1)
   const menu = sections.map((section) => {
-    const pages = pagesOf(section).filter(({ target }) => !listed.has(target))
+    const pages = linksIn(section, 'docs/README.md').filter(({ target }) => !listed.has(target))
     pages.forEach(({ target }) => listed.add(target))
     const items = pages.map(({ text, target }) => ({ text, link: '/' + stagedName(target, locale) }))
     return { text: section.split('\n')[0], collapsed: true, items }

@@ -2,57 +2,28 @@ package repotest
 
 import (
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
 )
 
-// maxIndexLinks keeps the main index short enough for a newcomer to read.
-const maxIndexLinks = 50
-
-var (
-	mainIndexes = []string{"docs/README.md", "docs/README.zh-CN.md"}
-	listItem    = regexp.MustCompile(`(?m)^- .*`)
-)
-
-func TestMainIndexIsShort(t *testing.T) {
-	for _, index := range mainIndexes {
-		if links := len(linkPattern.FindAllString(readText(t, index), -1)); links > maxIndexLinks {
-			t.Errorf("%s has %d links, and at most %d are allowed; list the page in its section's index", index, links, maxIndexLinks)
-		}
-	}
-}
-
-// linkedPaths returns the targets of the links in a part of a page, relative to the repository.
-func linkedPaths(part, page string) (paths []string) {
-	for _, match := range linkPattern.FindAllStringSubmatch(part, -1) {
-		file, _, _ := strings.Cut(match[1], "#")
-		paths = append(paths, path.Join(path.Dir(page), file))
-	}
-	return paths
-}
-
-func isIndex(page string) bool { return strings.HasPrefix(path.Base(page), "README.") }
-
-// menuPages returns the pages that tools/site/manual.mjs puts into the site's menu. For each section
-// of the main index, these are the pages that its own index lists, or else those that it links to.
-func menuPages(t *testing.T, mainIndex string) (pages []string) {
+// menuPages returns the pages that tools/site/manual.mjs puts into the site's menu: those that the
+// sections of an index link to.
+func menuPages(t *testing.T, index string) (pages []string) {
 	t.Helper()
-	for _, section := range strings.Split(readText(t, mainIndex), "\n## ")[1:] {
-		linked := linkedPaths(section, mainIndex)
-		if i := slices.IndexFunc(linked, isIndex); i >= 0 {
-			items := listItem.FindAllString(readText(t, linked[i]), -1)
-			linked = linkedPaths(strings.Join(items, "\n"), linked[i])
-		}
-		pages = append(pages, linked...)
+	_, sections, _ := strings.Cut(readText(t, index), "\n## ")
+	for _, match := range linkPattern.FindAllStringSubmatch(sections, -1) {
+		file, _, _ := strings.Cut(match[1], "#")
+		pages = append(pages, path.Join(path.Dir(index), file))
 	}
 	return pages
 }
 
-// The Chinese indexes must list a page's Chinese version if one exists.
+func isIndex(page string) bool { return strings.HasPrefix(path.Base(page), "README.") }
+
+// The Chinese index must list a page's Chinese version if one exists.
 func TestIndexesListAllPages(t *testing.T) {
-	for _, index := range mainIndexes {
+	for _, index := range []string{"docs/README.md", "docs/README.zh-CN.md"} {
 		listed := menuPages(t, index)
 		for _, page := range manualPages(t) {
 			if isIndex(page) || strings.HasSuffix(page, chineseSuffix) || strings.Contains(page, "/commands/") {
@@ -62,7 +33,7 @@ func TestIndexesListAllPages(t *testing.T) {
 				page = chinesePath(page)
 			}
 			if !slices.Contains(listed, page) {
-				t.Errorf("no section of %s lists %s: add the page to the index for its readers", index, page)
+				t.Errorf("no section of %s lists %s: add the page to the section for its readers", index, page)
 			}
 		}
 	}
