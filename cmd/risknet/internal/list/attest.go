@@ -67,7 +67,7 @@ To record many inspections, use --file with a CSV, XLSX or NDJSON file. Its colu
 "result", "next" (the day of the next inspection) and "note".`,
 		Example: "  risknet attest add --identity passed --subject payer.phone=13800138000 --subject device=a8f5f167f44f4964 --subject payee.merchant=0102/8001 --transaction-id A-1 --amount 800 --currency CNY\n" +
 			"  risknet attest add --identity passed --subject payer.card=6222021234567894 --subject payee.terminal=0102/T-1 --transaction-id P-1 --amount 5000 --currency CNY\n" +
-			"  risknet attest add --inspection failed --subject merchant=0102/4711 --next 2027-01-15 --note 'no shop at the address'\n" +
+			"  risknet attest add --inspection failed --subject merchant=0102/4711 --next DATE --note 'no shop at the address'\n" +
 			"  risknet attest add --inspection passed --subject merchant=0102/4711\n" +
 			"  risknet attest add --file inspections.csv",
 		Args: cobra.NoArgs,
