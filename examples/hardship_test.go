@@ -41,6 +41,7 @@ func TestLibrariesInCarelessOrCrowdedPrograms(t *testing.T) {
 		{"python", python, "ends_in_child", []string{"told answered"}},
 		{"python", python, "ends_before_answer", []string{abandoned}},
 		{"python", python, "has_no_threads", []string{"async answered", "child step_up", "thread limit"}},
+		{"python", python, "starts_at_first_call", []string{"threads 1\n", "first answered"}},
 		{"python", python, "misuses", []string{"on_result: an async def", "none refused", "amount: must be an int"}},
 		{"java", java, "ends_without_close", []string{"told answered"}},
 		{"java", java, "ends_before_answer", []string{abandoned}},

@@ -1,8 +1,12 @@
 """Plays the server for the library's pool, on socket pairs and a fake clock."""
 
+import contextlib
 import faulthandler
 import http.client
+import itertools
+import linecache
 import socket
+import sys
 import threading
 import time
 import unittest
@@ -165,7 +169,7 @@ class Pools(unittest.TestCase):
 
     def test_closing_ends_a_lent_connection_when_it_is_back(self):
         (server,) = self.burst(1)
-        worker = self.pool._borrow()
+        worker = self.pool._borrow(Call(Request("A/B", {}), 0, SimpleQueue()))
         self.pool.close()
         self.pool._give_back(worker)
         self.assertIsNone(server.read())
@@ -175,6 +179,69 @@ class Pools(unittest.TestCase):
         self.accept(b"Connection: close\r\n")
         self.servers.get().answer(1)
         self.want(call, 1)
+
+
+class Signals(unittest.TestCase):
+    """Interrupts a caller at each line of the pool in turn, as the exception of a signal handler can."""
+
+    certificate = "tls.pem"
+
+    def connect(self, _):
+        ours, theirs = socket.socketpair()
+
+        def echo(server):
+            with contextlib.suppress(OSError):
+                while (body := server.read()) is not None:
+                    server.write(response(body[5] - ord("0") if body else 0))
+
+        threading.Thread(target=echo, args=[Server(theirs)], daemon=True).start()
+        return Connection(ours, "node", 1)
+
+    def call(self, pool, number, seconds):
+        call = Call(Request("A/B", {"n": number}), 0, SimpleQueue())
+        pool.send_and_wait(call, seconds)
+        self.assertEqual(call.replies.get(timeout=30)[1], {"n": number})
+
+    def is_interrupted(self, step, function):
+        steps = itertools.count()
+
+        def trace(frame, event, _):
+            if frame.f_code.co_filename != _pool.__file__:
+                return None
+            # Python runs no signal handler between the end of a with block and the release of its lock.
+            is_with = linecache.getline(_pool.__file__, frame.f_lineno).strip().startswith("with ")
+            if event == "line" and not is_with and next(steps) == step:
+                raise KeyboardInterrupt
+            return trace
+
+        sys.settrace(trace)
+        try:
+            function()
+        except KeyboardInterrupt:
+            return True
+        finally:
+            sys.settrace(None)
+        return False
+
+    def run_case(self, is_warm, seconds, step):
+        """Returns False if the call has fewer steps."""
+        pool = Pool("node:1", self)
+        if is_warm:
+            self.call(pool, 0, 0)
+            wait_until(lambda: pool._sleepers)
+        was_interrupted = self.is_interrupted(step, lambda: self.call(pool, 1, seconds))
+        self.call(pool, 2, 0)
+        self.call(pool, 3, NEVER)
+        pool.close()
+        wait_until(lambda: not pool.is_busy())
+        return was_interrupted
+
+    def test_the_pool_goes_on_and_ends_cleanly(self):
+        _pool._MIN_READ_SECONDS = _pool._IDLE_SECONDS = NEVER
+        for is_warm, seconds in itertools.product([False, True], [0, NEVER]):
+            step = 0
+            while self.run_case(is_warm, seconds, step):
+                step += 1
 
 
 faulthandler.dump_traceback_later(120, exit=True)

@@ -2,6 +2,7 @@
 
 import multiprocessing
 import os
+import socket
 import sys
 import threading
 from decimal import Decimal
@@ -40,12 +41,23 @@ def ends_before_answer():
 
 def has_no_threads():
     client = open_client("enforce")
+    client.check(payment())
     threading.stack_size(1 << 50)
     print("async", client.check_async(payment()).result().status.value, flush=True)
     if os.fork() == 0:
         print("child", client.check(payment()).action.value, flush=True)
         os._exit(0)
     os.wait()
+
+
+def starts_at_first_call():
+    """The first node accepts connections, and never answers."""
+    with socket.create_server(("127.0.0.1", 0)) as dead:
+        nodes = [f"127.0.0.1:{dead.getsockname()[1]}", node]
+        client = Client(mode="enforce", nodes=nodes, tls=tls, deadline=4)
+        open_client("shadow").close()
+        print("threads", threading.active_count())
+        print("first", client.check(payment()).status.value)
 
 
 def misuses():

@@ -54,19 +54,20 @@ def _validate_callback(on_result: object) -> None:
 class _Running:
     """The threads and connections of a client in one process."""
 
-    def __init__(self, mode: Mode, nodes: Nodes, tls: Tls, desk: Pool | None) -> None:
+    def __init__(self, nodes: Nodes, tls: Tls, desk: Pool | None) -> None:
         self.nodes = nodes
         self.desk = desk
         self.alerts = AlertReader(nodes, tls)
         self.shadow = ShadowQueue()
         self.warnings = Warnings()
         self.futures = ThreadPoolExecutor(64, "risknet-future")
+
+    def start(self, mode: Mode) -> None:
         try:
-            nodes.start()
+            self.nodes.start()
             if mode == "shadow":
                 self.shadow.start()
         except RuntimeError as error:
-            self.close()
             raise RisknetError(f"{error}; raise the process's thread limit") from error
 
     def close(self) -> None:
@@ -80,6 +81,8 @@ class _Running:
 
 class Client:
     """Open one for the whole program. All threads can share it, and it works after a fork.
+
+    It starts no thread before its first call.
 
     The settings are in docs/integrate/libraries.md. The names of files are relative to the folder tls, and
     the deadline is in seconds. on_result gets each check that was sent; in shadow, the advice arrives there.
@@ -114,24 +117,34 @@ class Client:
         self._is_guest = bool(host)
         self._on_no_answer = Action(on_no_answer)
         self._on_result = on_result
-        self._start: Callable[[], _Running] = lambda: _Running(
-            mode, Nodes(nodes, for_nodes, deadline), for_nodes, Pool(desk, for_desk) if desk else None
+        self._open: Callable[[], _Running] = lambda: _Running(
+            Nodes(nodes, for_nodes, deadline), for_nodes, Pool(desk, for_desk) if desk else None
         )
+        self._by_process: dict[int, _Running] = {}
         if mode == "enforce":
             for_nodes.load()
-        self._by_process = {os.getpid(): self._start()}
-        if mode == "enforce":
-            self._running.nodes.contacted.wait()
 
     @property
     def _running(self) -> _Running:
-        """A child process has none of its parent's threads, and must not use its connections."""
+        """Starts the threads at a process's first call.
+
+        A server such as uWSGI forks after the import, and a lock that a thread holds just then is never
+        released in the child. A child also must not use its parent's connections.
+        """
         process = os.getpid()
-        if process not in self._by_process:
-            started = self._start()
-            if self._by_process.setdefault(process, started) is not started:  # another thread was first
-                started.close()
-        return self._by_process[process]
+        if running := self._by_process.get(process):
+            return running
+        opened = self._open()
+        try:
+            running = self._by_process.setdefault(process, opened)  # another thread may have been first
+            if running is opened:
+                opened.start(self._mode)
+            return running
+        except BaseException:
+            if self._by_process.get(process) is opened:
+                del self._by_process[process]  # the next call tries again
+            opened.close()
+            raise
 
     def check(self, payment: Payment) -> Result:
         """Checks a payment within the deadline, or in shadow at once. It raises nothing."""
@@ -257,12 +270,18 @@ class Client:
         return self._running.nodes.call(Request(method, body, body.get("subjects", ())))
 
     def node_states(self) -> dict[str, NodeState]:
-        """Returns the state of each node, by its address. It asks nobody."""
-        return {node.pool.address: node.state for node in self._running.nodes.all}
+        """Returns the state of each node, by its address. Only a process's first call waits for the nodes."""
+        return {node.pool.address: node.state for node in self._contacted_nodes().all}
 
     def is_healthy(self) -> bool:
         """Is true in shadow, and else while a node is fresh. Use it for alerts, not for a load balancer."""
-        return self._mode == "shadow" or self._running.nodes.best_state() < NodeState.STALE
+        return self._mode == "shadow" or self._contacted_nodes().best_state() < NodeState.STALE
+
+    def _contacted_nodes(self) -> Nodes:
+        nodes = self._running.nodes
+        if self._mode == "enforce" and not nodes.contacted.is_set():
+            nodes.contacted.wait()
+        return nodes
 
     def lost_in_shadow(self) -> int:
         """Returns how many calls of shadow were dropped, refused or not answered."""
@@ -274,7 +293,7 @@ class Client:
         It logs how many calls were lost. A program that ends normally also waits for the queue, but a process
         that is killed loses it. So call close in a worker of multiprocessing.Pool, which kills its workers.
         """
-        self._running.close()
+        self._by_process.setdefault(os.getpid(), self._open()).close()
 
     def __enter__(self) -> Client:
         return self

@@ -31,6 +31,13 @@ class Race:
         self._alarm = self._deadline = monotonic() + allowed
 
     def run(self) -> Result:
+        try:
+            return self._wait_for_result()
+        finally:
+            for call in self._asked:
+                call.is_cancelled = True
+
+    def _wait_for_result(self) -> Result:
         result = self._on_alarm()
         while result is None:
             try:
@@ -38,8 +45,6 @@ class Race:
                 result = self._on_reply(*reply)
             except Empty:
                 result = self._on_alarm()
-        for call in self._asked:
-            call.is_cancelled = True
         return result
 
     def _ask_next(self) -> None:

@@ -19,7 +19,8 @@ class ShadowQueue:
     def __init__(self) -> None:
         self.lost = 0
         self._lanes: list[SimpleQueue[Callable[[], object] | None]] = [SimpleQueue() for _ in range(_LANES)]
-        self._lock = threading.Condition()
+        self._lock = threading.RLock()  # "with" on a Condition keeps the lock if a signal interrupts it
+        self._progress = threading.Condition(self._lock)
         self._unfinished = 0
         self._is_closed = False
         self._is_abandoned = False
@@ -55,7 +56,7 @@ class ShadowQueue:
             self._is_closed = True
             for lane in self._lanes:
                 lane.put(None)
-            self._lock.wait_for(lambda: self._unfinished == 0, _CLOSE_SECONDS)
+            self._progress.wait_for(lambda: self._unfinished == 0, _CLOSE_SECONDS)
             self._is_abandoned = True
             abandoned, lost = self._unfinished, self.lost
         if self._at_exit:
@@ -73,4 +74,4 @@ class ShadowQueue:
                 self.count_loss(str(error) if isinstance(error, RisknetError) else type(error).__name__)
             with self._lock:
                 self._unfinished -= 1
-                self._lock.notify_all()
+                self._progress.notify_all()
