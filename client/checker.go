@@ -35,12 +35,8 @@ import (
 // and delivers the answers in the order of the file.
 //
 // If the stream breaks, the unanswered checks are sent again. If the caller specified a node, they
-// go to the same node. Otherwise they go to the institution's other nodes, and then to nodes of
-// other institutions.
-//
-// A node of another institution does not know this institution's exceptions (its own advice about
-// identifiers). So the Checker applies the exceptions to that node's answers. In such an answer,
-// CheckResponse.OtherInstitution identifies the node's institution.
+// go to the same node. Otherwise they go to the institution's other nodes, or to those of a guest's
+// host. They never go to another institution's node, which lacks this institution's own lists and rules.
 //
 // Listings can cover ranges, such as IP prefixes, and a check needs one token for each prefix
 // length in use. If a node reports that a token is missing, the Checker refetches the keyring and
@@ -101,8 +97,7 @@ type batch struct {
 type checkRun struct {
 	*Checker
 	columns            []Column
-	sameFieldPairs     [][2]int           // see columnsSharingField
-	exceptions         *checkerExceptions // nil if the caller specified a node
+	sameFieldPairs     [][2]int // see columnsSharingField
 	hasPayeeColumn     bool
 	isOwnNode          bool // the current stream leads to a node of our institution
 	keys               atomic.Pointer[Keyring]
@@ -126,21 +121,15 @@ func (c *Checker) Run(ctx context.Context, rows *RowReader) (int, error) {
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	var exceptions *checkerExceptions
 	if !c.Client.pinned {
-		network, err := c.Client.Network(ctx)
-		if err != nil {
+		if _, err := c.Client.Network(ctx); err != nil { // finds the nodes for a failover
 			return 0, err
 		}
-		exceptions = c.Client.startExceptionDownload(ctx, network)
-		defer exceptions.wait()
-		defer cancel()
 	}
 	run := &checkRun{
 		Checker:            c,
 		columns:            rows.Columns,
 		sameFieldPairs:     columnsSharingField(rows.Columns),
-		exceptions:         exceptions,
 		hasPayeeColumn:     slices.ContainsFunc(rows.Columns, isPayeeColumn),
 		batchesInFileOrder: make(chan *batch, preparedBatches),
 		lastAnswerAt:       time.Now(),
@@ -407,9 +396,6 @@ func (run *checkRun) receive(stream apiv1.Checks_CheckStreamClient, restorer *ap
 				answer.Error = err.Error()
 				continue
 			}
-			if err := run.exceptions.apply(stream.Context(), b, i, response); err != nil {
-				return err
-			}
 			b.questions[i].markAnswer(response, run.isOwnNode)
 			b.questions[i].addReasonsForDummyValues(response)
 			b.questions[i].addReasonsForUnknownCodes(b.keys, response)
@@ -449,57 +435,6 @@ func PaymentRowOptions(o RowOptions) RowOptions {
 	o.Fields, o.Repeat = QuestionFields(), true
 	o.HasFacts = true
 	return withTypeFields(o)
-}
-
-// checkerExceptions holds our institution's exceptions (private advice overrides) during a Checker
-// run. They are applied to answers from other institutions' nodes, which do not know them.
-type checkerExceptions struct {
-	institutions      []string // institutions whose nodes apply the exceptions themselves
-	exceptions        atomic.Pointer[ownExceptions]
-	firstDownloadDone chan struct{} // closed after the first download attempt
-	group             sync.WaitGroup
-}
-
-// startExceptionDownload starts downloading our exceptions in the background, if other institutions'
-// nodes may answer.
-func (c *Client) startExceptionDownload(ctx context.Context, network *apiv1.NetworkResponse) *checkerExceptions {
-	result := &checkerExceptions{institutions: c.ownInstitutions(network), firstDownloadDone: make(chan struct{})}
-	isForeign := func(n *apiv1.Node) bool { return n.Api != "" && !slices.Contains(result.institutions, n.Institution) }
-	nodes := c.ownNodes(network)
-	if len(nodes) == 0 || !slices.ContainsFunc(network.Nodes, isForeign) {
-		result.exceptions.Store(&ownExceptions{})
-		close(result.firstDownloadDone)
-		return result
-	}
-	copier := &exceptionCopier{target: &result.exceptions, nodes: nodes}
-	result.group.Go(func() {
-		copier.update(ctx)
-		close(result.firstDownloadDone)
-		copier.run(ctx)
-	})
-	return result
-}
-
-// wait blocks until the download goroutine exits. Cancel its context first.
-func (e *checkerExceptions) wait() { e.group.Wait() }
-
-// apply applies our exceptions if the answer came from another institution. ctx must be the
-// stream's context, which carries the node's certificate.
-func (e *checkerExceptions) apply(ctx context.Context, b *batch, questionIndex int, answer *apiv1.CheckResponse) error {
-	if e == nil || answer.Error != "" {
-		return nil
-	}
-	institution := answeringInstitution(ctx)
-	if answer.OtherInstitution == nil && (institution == "" || slices.Contains(e.institutions, institution)) {
-		return nil
-	}
-	select {
-	case <-e.firstDownloadDone:
-	case <-ctx.Done():
-		return ctx.Err()
-	}
-	applier := exceptionApplier{exceptions: e.exceptions.Load(), question: &b.questions[questionIndex], keys: b.keys}
-	return applier.apply(answer, institution)
 }
 
 // answeringInstitution returns the institution of the node that has answered a call.

@@ -10,7 +10,6 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/risk"
 )
 
 // checkDevice checks a file with one device, and returns the answer.
@@ -32,34 +31,27 @@ func (f *fakeNodes) checkDevice(value string) *apiv1.CheckResponse {
 	return answer.Response
 }
 
-// If our node fails partway through a file, another institution's node takes over. Our exceptions
-// must still apply, and the advice must not be "allow" while they are unknown.
-func TestOwnExceptionsApplyAtForeignNode(t *testing.T) {
-	makeExceptions := func(t *testing.T) []*apiv1.Override {
-		return []*apiv1.Override{{Kind: "device", Advice: "deny", Comment: "case 17", ExpiresAtMs: time.Now().Add(time.Hour).UnixMilli(),
-			Tokens: []*apiv1.AskedListing{{Epoch: 1, Token: []byte(tokenOf(t, risk.KindDevice, "excepted"))}}}}
-	}
-	for name, c := range map[string]struct {
-		areExceptionsKnown bool
-		value              string
-		want, reason       string
-	}{
-		"the device has an exception": {true, "excepted", "deny", risk.ReasonOverride},
-		"the device has no exception": {true, "fine", "allow", ""},
-		"the exceptions are unknown":  {false, "fine", "step_up", "exceptions_unknown"},
-	} {
-		t.Run(name, func(t *testing.T) {
-			runWithForeignNode(t, func(t *testing.T, fake *fakeNodes) {
-				if c.areExceptionsKnown {
-					fake.nodes[0].overrides = makeExceptions(t)
-				}
-				answer := fake.checkDevice(c.value)
-				if answer.Advice != c.want || c.reason != "" && adviceOfRule(answer, c.reason) != c.want || answer.OtherInstitution.GetName() != "hub" {
-					t.Errorf("got %v, want %s", answer, c.want)
-				}
-			})
-		})
-	}
+// Another institution's node lacks our own lists, so its "allow" would be wrong.
+func TestChecksFailInsteadOfGoingToForeignNodes(t *testing.T) {
+	runWithForeignNode(t, func(t *testing.T, fake *fakeNodes) {
+		rows, err := newDeviceRowReader("blocked")
+		if err != nil {
+			t.Fatal(err)
+		}
+		c := fake.client()
+		checker := &client.Checker{Client: c, Patience: time.Second, Answer: func(client.Answer) error { return nil }}
+		if _, err := checker.Run(t.Context(), rows); err == nil {
+			t.Error("the file was checked")
+		}
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		if answer, err := c.Check(ctx, deviceQuestion(t, "blocked")); err == nil {
+			t.Errorf("a single check got %v", answer)
+		}
+		if count := fake.nodes[1].answered(); count != 0 {
+			t.Errorf("the node of another institution answered %d checks", count)
+		}
+	})
 }
 
 func TestOwnNodesAreAskedBeforeForeignNodes(t *testing.T) {

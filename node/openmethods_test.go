@@ -8,7 +8,7 @@ import (
 )
 
 // Clients keep a table of the methods that they may call on other institutions' nodes. The table
-// must match the permissions that nodes enforce.
+// must match the permissions that nodes enforce, except that checks stay at the own nodes.
 func TestClientMethodTableMatchesPermissions(t *testing.T) {
 	for _, row := range permissions {
 		// Door is the endpoint that the row protects. RPC methods begin with a slash.
@@ -17,7 +17,8 @@ func TestClientMethodTableMatchesPermissions(t *testing.T) {
 		}
 		for _, role := range Roles {
 			// Extent returns the role's access scope. scopeAll admits callers from any institution.
-			if isOpen := row.Extent(role) == scopeAll; identity.CanCallOtherInstitutions(role, row.Door) != isOpen {
+			isOpen := row.Extent(role) == scopeAll && !strings.HasPrefix(row.Door, "/risknet.v1.Checks/")
+			if identity.CanCallOtherInstitutions(role, row.Door) != isOpen {
 				t.Errorf("%s for role %s: the client's table should say %v; update internal/access/identity/openmethods.go", row.Door, role, isOpen)
 			}
 		}

@@ -5,6 +5,9 @@ import "slices"
 // CanCallOtherInstitutions reports whether a role may call a method on another institution's nodes.
 // Clients use it to avoid sending calls that would be refused. The full permission table is in
 // package node.
+//
+// It returns false for checks, although nodes accept them. Another institution's node lacks the caller's
+// own lists, rules and counters, so a client must not fail over to it.
 func CanCallOtherInstitutions(role, method string) bool {
 	return slices.Contains(openMethods[method], role)
 }
@@ -17,10 +20,7 @@ var (
 
 // openMethods maps a method to the roles that may call it on any institution's nodes.
 var openMethods = map[string][]string{
-	"/risknet.v1.Checks/Check":       institutionRoles,
-	"/risknet.v1.Checks/CheckBatch":  institutionRoles,
-	"/risknet.v1.Checks/CheckStream": institutionRoles,
-	"/risknet.v1.Tokens/Keyring":     {RoleHub, RoleAuditor},
+	"/risknet.v1.Tokens/Keyring": {RoleHub, RoleAuditor},
 
 	"/risknet.v1.Subjects/PreviewAdvice": {RoleAuditor},
 
