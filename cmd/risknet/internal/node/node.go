@@ -19,6 +19,7 @@ import (
 
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/sys/hugepages"
+	"github.com/risknet/risknet/internal/sys/system"
 	"github.com/risknet/risknet/node"
 	"github.com/risknet/risknet/node/base/config"
 )
@@ -110,8 +111,6 @@ func newLogger(cfg config.Log) (*slog.Logger, error) {
 // By default, Go collects garbage when the heap has doubled, and at least every two minutes. A node can
 // afford to collect more often. Even during an import, its heap consists mostly of the Badger database's
 // buffers and the listing filter. Neither contains pointers, so the collector does not scan them.
-//
-// The node sets no memory limit, because it would collect constantly if it needed more than the limit.
 const (
 	// smallHeapGCPercent is the GOGC value for a small heap. A value of 25 would make payment checks
 	// 5% more expensive.
@@ -131,9 +130,10 @@ const (
 	badgerReleaseChecks = 3
 )
 
-// limitHeapGrowth keeps the heap small until ctx ends. It limits heap growth unless GOGC is set. It also
-// collects the garbage that an import leaves behind. Collections run concurrently with other work, and
-// the runtime returns the freed memory to the operating system in the background.
+// limitHeapGrowth keeps the heap small until ctx ends. It limits heap growth unless GOGC is set, and the
+// total memory unless GOMEMLIMIT is set. It also collects the garbage that an import leaves behind.
+// Collections run concurrently with other work, and the runtime returns the freed memory to the operating
+// system in the background.
 func limitHeapGrowth(ctx context.Context) {
 	growth, gcPercent := smallHeapGCPercent, smallHeapGCPercent
 	limitsGrowth := os.Getenv("GOGC") == ""
@@ -144,7 +144,12 @@ func limitHeapGrowth(ctx context.Context) {
 	tick := time.NewTicker(heapSampleInterval)
 	defer tick.Stop()
 	detector := idleHeapDetector{}
+	available := system.Memory()
+	limitsMemory := os.Getenv("GOMEMLIMIT") == "" && available > 0
 	for sample := 1; ; sample++ {
+		if limitsMemory {
+			setMemoryLimit(available)
+		}
 		select {
 		case <-tick.C:
 		case <-ctx.Done():
