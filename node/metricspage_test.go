@@ -80,7 +80,7 @@ A node serves Prometheus metrics at ` + "`/metrics`" + ` on its ` + "`listen.htt
 
     curl --noproxy '*' --cacert ca.pem --cert tls.pem --key tls.key https://n1.example:7003/metrics
 
-Other institutions that may read the metrics, such as the hub and auditors, see the volume of checks but not their advice. They get risknet_checks_total and risknet_answers_total without the advice label, and risknet_redis_answers_total without the answer label. They do not get risknet_answers_decided_total, risknet_rule_answers_total, or the metrics that begin with risknet_own_.
+Other institutions that may read the metrics, such as the hub, auditors and guests, see a node's health but not its volume. They get only the metrics whose names begin with: ` + strings.Join(healthMetrics, ", ") + `.
 
 ## Alerts
 

@@ -192,12 +192,12 @@ func TestDashboardQueriesHaveData(t *testing.T) {
 	}
 }
 
-// metrics returns the metrics that a node serves to the hub.
+// metrics returns the metrics that a node serves to its own institution.
 func (n *network) metrics(name string) string {
 	n.t.Helper()
 	planned, err := n.planned(name)
 	n.must(err)
-	profile := n.client("hub", name).Profile()
+	profile := n.client(n.institution(name), name).Profile()
 	pair, err := tls.LoadX509KeyPair(profile.Certificate, profile.Key)
 	n.must(err)
 	ca, err := os.ReadFile(profile.CA)

@@ -39,21 +39,17 @@ type ServerUse struct {
 	Uncounted int64
 }
 
-// ReadServerUse reads the metrics of the asked node.
+// ReadServerUse reads the metrics of the asked node. At another institution's node, all values are zero.
 func ReadServerUse(ctx context.Context, c *client.Client) (use ServerUse, err error) {
 	text, err := metrics(ctx, c)
 	if err != nil {
 		return use, err
 	}
-	checks, err := sumMetric(bytes.NewReader(text), "risknet_checks_total")
-	if err != nil {
-		return use, err
-	}
-	use.Checks = int64(checks)
 	if cpu, err := sumMetric(bytes.NewReader(text), "process_cpu_seconds_total"); err == nil {
 		use.CPU = cpu
 	}
 	for name, count := range map[string]*int64{
+		"risknet_checks_total":             &use.Checks,
 		"risknet_decisions_left_out_total": &use.AllowsNotStored,
 		"risknet_journal_dropped_total":    &use.NotInJournal,
 		"risknet_dynamics_lost_total":      &use.Uncounted,

@@ -88,7 +88,6 @@ func (k *Keeper) AlarmsFor(ctx context.Context) (alarms []error) {
 	return alarms
 }
 
-// The prefix risknet_own_ hides the metric from other institutions.
 var expiryDescription = prometheus.NewDesc("risknet_own_caller_certificate_expires_timestamp_seconds",
 	"When a caller's client certificate expires, as a Unix timestamp. Only certificates that expire within 30 days are listed. Visible only to the node's institution.",
 	[]string{"name", "role"}, nil)

@@ -230,7 +230,7 @@ func (out *benchCheckJSON) print(w io.Writer) {
 	if out.NotInJournal > 0 || out.Uncounted > 0 {
 		cli.Printf(w, "the node did not record %s checks for look-back alerts, and did not count %s payments; try a lower --rate\n",
 			cli.FormatCount(out.NotInJournal), cli.FormatCount(out.Uncounted))
-	} else if out.NotStored == 0 {
+	} else if out.NotStored == 0 && out.ServerChecks > 0 { // another institution's node reports no counts
 		cli.Printf(w, "the node dropped no records or counts\n")
 	}
 	if out.NotStored > 0 {
