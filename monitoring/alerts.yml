@@ -169,8 +169,8 @@ groups:
         for: 1h
         labels: {severity: info}
         annotations:
-          summary: "{{ $labels.instance }} is deleting payments from its journal before journal.keep has elapsed, because it has reached journal.bytes."
-          description: Raise journal.bytes.
+          summary: "{{ $labels.instance }} is deleting payments from its journal before journal.keep has elapsed, because their space is used up."
+          description: Add disk space, or raise decisions.bytes if you have set it.
           runbook: docs/operate/faults.md#look-back-alerts-are-missing
       - alert: RisknetDecisionsLost
         expr: increase(risknet_decisions_lost_total[15m]) > 0
@@ -185,7 +185,7 @@ groups:
         labels: {severity: info}
         annotations:
           summary: "{{ $labels.instance }} can keep non-allow decisions for only {{ $value | humanizeDuration }}, less than decisions.keep."
-          description: "Raise decisions.bytes if chargebacks can arrive later than that."
+          description: "If chargebacks can arrive later than that, add disk space, or raise decisions.bytes if you have set it."
           runbook: docs/desk/decisions.md#how-long-answers-are-kept
       - alert: RisknetAllowedDecisionsShort
         expr: risknet_decisions_allowed_expected_seconds < ignoring (name) 0.9 * risknet_setting{name="decisions.keep_allowed"}
@@ -193,7 +193,7 @@ groups:
         labels: {severity: info}
         annotations:
           summary: "{{ $labels.instance }} can keep allow decisions for only {{ $value | humanizeDuration }}, less than decisions.keep_allowed."
-          description: Raise decisions.bytes, or lower decisions.keep_allowed to the retention that you need.
+          description: Add disk space, raise decisions.bytes if you have set it, or lower decisions.keep_allowed to the retention that you need.
           runbook: docs/desk/decisions.md#how-long-answers-are-kept
 
   # Alarms that a node raises itself. One about a moment stands for an hour.

@@ -56,13 +56,14 @@ type Config struct {
 	// live, responses contain `"unenforced": true`. The command line shows this as `"enforced":
 	// false`. If the id is missing, the node raises an alarm. The node never sends the id to anyone.
 	Reporter string `yaml:"reporter"`
-	// Certificate names that may change exceptions and own rules, as passed to `risknet ca issue
-	// --name`. Set it on each of your nodes. If it is empty, any of your institution's member, hub or
-	// operator certificates may change exceptions.
+	// Names of the certificates that may change exceptions, own lists and own rules, as passed to
+	// `risknet ca issue --name`. Set it on each of your nodes. It replaces the
+	// [default editors](../desk/exceptions.md): `profile`, `desk`, your institution's name and the
+	// hub's signers.
 	Editors []string `yaml:"editors,omitempty"`
 	// Names of your institution's certificates that may read all its decisions and outcomes from this
-	// node, such as the certificate for [risknet-export](../integrate/warehouse.md). If it is empty,
-	// the feed is disabled.
+	// node, such as the certificate for [risknet-export](../integrate/warehouse.md). Like editors, they
+	// may also make backups and search decisions. If it is empty, the feed is disabled.
 	FeedReaders []string `yaml:"feed_readers,omitempty"`
 	// Enables gRPC reflection. Leave it off in production.
 	Development bool `yaml:"development"`
@@ -273,7 +274,7 @@ func Default() Config {
 		Stale:         Stale{AskEvery: 250 * time.Millisecond, MaxAge: readiness.DefaultMaxAge, Advice: risk.StepUp.String()},
 		Disk:          Disk{Reserve: 1 << 30, VerifyEvery: time.Hour},
 		Journal:       Journal{Keep: 30 * 24 * time.Hour, Bytes: 2 << 30},
-		Decisions:     Decisions{Keep: 180 * 24 * time.Hour, Bytes: 4 << 30, Allowed: maxAllowedPerSecond},
+		Decisions:     Decisions{Keep: 180 * 24 * time.Hour, Bytes: defaultDecisionBytes, Allowed: maxAllowedPerSecond},
 		ResponseCodes: ResponseCodes{Allow: "00", Observe: "00", StepUp: "01", Limit: "61", DelaySettlement: "02", HoldFunds: "59", Deny: "59"},
 		Raft: Raft{Heartbeat: 600 * time.Millisecond, Election: 600 * time.Millisecond,
 			CommitTimeout: 50 * time.Millisecond, TrailingLogs: 8192, TrailingBytes: 128 << 20, SnapshotThreshold: 8192,
@@ -313,6 +314,7 @@ func parse(path string, data []byte, environment []string) (Config, error) {
 	cfg := Default()
 	cfg.Raft.Election = 0 // its default depends on raft.heartbeat
 	cfg.Stale.MaxAge = unsetMaxAge
+	cfg.Decisions.Bytes = unsetDecisionBytes
 	if err := settings.Decode(keepLastReporter(data), &cfg); err != nil {
 		return cfg, fmt.Errorf("config %s: %w", path, err)
 	}
@@ -334,6 +336,7 @@ func parse(path string, data []byte, environment []string) (Config, error) {
 		}
 	}
 	cfg.Raft.setDefaults()
+	cfg.Decisions.setDefaults()
 	cfg.Stale = cfg.Stale.withDefaults()
 	if err := cfg.resolvePaths(filepath.Dir(path)); err != nil {
 		return cfg, fmt.Errorf("config: %w", err)
@@ -346,6 +349,9 @@ func (c Config) YAML() ([]byte, error) {
 	defaults := Default()
 	if c.Stale.isDefaultExplicit {
 		defaults.Stale.MaxAge = unsetMaxAge
+	}
+	if c.Decisions.isDefaultExplicit {
+		defaults.Decisions.Bytes = unsetDecisionBytes
 	}
 	return settings.Encode(c, defaults)
 }

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"math"
 	"time"
 
 	"github.com/risknet/risknet/internal/problem"
@@ -19,14 +20,32 @@ type Decisions struct {
 	// How long `allow` decisions are kept. Most decisions are `allow`. 0 means the same as
 	// `decisions.keep`.
 	KeepAllowed time.Duration `yaml:"keep_allowed"`
-	// Approximate disk space for decisions, in bytes; at least 64 MiB. If it is exceeded, the oldest
-	// decisions are deleted early. `allow` decisions never displace other decisions. To size it, see
+	// Approximate disk space for decisions, in bytes; at least 64 MiB. If you leave this key out, the
+	// node uses more as long as a quarter of the disk stays free. Setting it, even to the default,
+	// makes it a limit. If the space is used up, the oldest decisions are deleted early. `allow`
+	// decisions never displace other decisions. To size it, see
 	// [decision retention](../desk/decisions.md#how-long-answers-are-kept).
 	Bytes int64 `yaml:"bytes"`
 	// Maximum number of `allow` decisions stored per second. 1000000 means no limit, and 0 stores
 	// none. Searches report the number of skipped decisions. Skipped checks still get look-back
 	// alerts.
 	Allowed int `yaml:"allowed"`
+
+	isDefaultExplicit bool // the file or the environment sets Bytes to its default value
+}
+
+// MayGrow reports whether decisions may use more than Bytes, because that setting was left out.
+func (d *Decisions) MayGrow() bool { return d.Bytes == defaultDecisionBytes && !d.isDefaultExplicit }
+
+// LimitBytes makes Bytes a limit, as if the file set it.
+func (d *Decisions) LimitBytes() { d.isDefaultExplicit = d.Bytes == defaultDecisionBytes }
+
+// setDefaults replaces unsetDecisionBytes.
+func (d *Decisions) setDefaults() {
+	d.LimitBytes()
+	if d.Bytes == unsetDecisionBytes {
+		d.Bytes = defaultDecisionBytes
+	}
 }
 
 // ResponseCodes: the response code (ISO 8583, data element 39) that a response contains for each
@@ -53,6 +72,10 @@ type ResponseCodes struct {
 }
 
 const (
+	defaultDecisionBytes = 4 << 30
+	// unsetDecisionBytes stands for decisions.bytes until the file and the environment have been read.
+	unsetDecisionBytes = math.MinInt64
+
 	minDecisionBytes    = 64 << 20
 	minDecisionKeep     = time.Hour
 	maxDecisionKeep     = 10 * year

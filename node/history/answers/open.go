@@ -19,6 +19,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/sys/system"
 	"github.com/risknet/risknet/node/base/env"
 	"github.com/risknet/risknet/node/history/feed"
 	"github.com/risknet/risknet/node/serving"
@@ -55,6 +56,9 @@ func Open(e *env.Env, checkWritable func() error, keys *serving.Keys) (*Service,
 	keepsDecisions := c.Keep != 0 && c.Bytes != 0
 	if keepsDecisions {
 		s.options.Keep, s.options.KeepAllowed, s.options.Bytes = c.Keep, c.KeepAllowed, c.Bytes
+		if c.MayGrow() {
+			s.options.DiskSpace = func() (free, size uint64, err error) { return system.DiskSpace(e.Config.Data) }
+		}
 	}
 	if keepsDecisions || s.Checks != nil {
 		s.register(keepsDecisions)

@@ -30,6 +30,8 @@ type Options struct {
 	// and outcomes replace the oldest.
 	FreeBytes func() int64
 	Reserve   int64
+	// DiskSpace, if not nil, lets the logs outgrow Bytes while a quarter of the disk stays free.
+	DiskSpace func() (free, size uint64, err error)
 	// TrustedTime, if not nil, delays the removal of old records while Now may be ahead.
 	TrustedTime *trustedtime.Clock
 	// Life changes with each rebuild of the node.
@@ -54,18 +56,22 @@ type Logs struct {
 	copyLocks           *keyLocks   // by decision id; a pointer keeps Logs comparable
 	hasAllFrauds        atomic.Bool // Findings has every fraud and chargeback that Outcomes has
 
+	growth            *growth
 	keep, keepAllowed time.Duration
 	journal           *checklog.Log // nil if the journal is off
 }
 
 // Open opens the logs in a directory.
 func Open(dir string, o Options) (*Logs, error) {
-	l := &Logs{keep: o.Keep, keepAllowed: cmp.Or(o.KeepAllowed, o.Keep), journal: o.Journal, copyLocks: &keyLocks{}}
+	l := &Logs{keep: o.Keep, keepAllowed: cmp.Or(o.KeepAllowed, o.Keep), journal: o.Journal, copyLocks: &keyLocks{}, growth: newGrowth(&o)}
 	l.logger, l.routineFindingBytes = cmp.Or(o.Logger, slog.Default()), o.Bytes/8
 	var err error
 	open := func(name string, options recordlog.Options) (log *recordlog.Log) {
 		if name != "allowed" {
 			options.Donor = func() *recordlog.Log { return l.Allowed }
+		}
+		if name != "questions" && name != "findings" {
+			options.ExtraBytes = l.growth.addTo(options.ExtraBytes)
 		}
 		if err == nil {
 			log, err = recordlog.Open(filepath.Join(dir, name), options)
@@ -80,7 +86,7 @@ func Open(dir string, o Options) (*Logs, error) {
 	}
 	allowed := o.LogOptions("allowed")
 	extraBytes, outcomeQuota := allowed.ExtraBytes, o.LogOptions("outcomes").MaxBytes
-	allowed.ExtraBytes = func() int64 { return extraBytes() + l.unusedBytes(outcomeQuota) }
+	allowed.ExtraBytes = func() int64 { return extraBytes() + l.unusedBytes(outcomeQuota+l.growth.share.Load()) }
 	l.Allowed = open("allowed", allowed)
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("decisions: %w", err), l.Close())
@@ -88,6 +94,7 @@ func Open(dir string, o Options) (*Logs, error) {
 	if l.journal != nil {
 		l.journal.Logs = []*recordlog.Log{l.Allowed, l.Advised}
 	}
+	l.measureGrowth()
 	return l, nil
 }
 
@@ -110,6 +117,7 @@ func (l *Logs) Run(ctx context.Context) error {
 	for _, log := range l.allLogs() {
 		group.Go(func() error { return log.Run(ctx) })
 	}
+	group.Go(func() error { return l.followDisk(ctx) })
 	if l.Findings != nil {
 		l.keepEarlierFindings(ctx)
 	}

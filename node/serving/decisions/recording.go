@@ -89,6 +89,6 @@ func (r *Recorder) Recording(now time.Time, freeBytes int64) *apiv1.Recording {
 	recording.HoldsMs = max(1, int64(periods*float64(elapsed.Milliseconds())))
 	// With many stricter answers, their three eighths of the space decide.
 	recording.NeededBytes = int64(max(withOutcomes, float64(advisedBytes*8/3)) * wanted.Seconds() / elapsed.Seconds())
-	recording.DiskTooSmall = allowed.Bytes+freeBytes < allowed.FullBytes
+	recording.DiskTooSmall = r.logs.growth.diskSpace != nil || allowed.Bytes+freeBytes < allowed.FullBytes
 	return recording
 }

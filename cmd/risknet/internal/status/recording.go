@@ -53,7 +53,7 @@ func (r *recordingJSON) print(w io.Writer, node string) {
 
 func (r *recordingJSON) remedy() string {
 	if r.DiskTooSmall {
-		return cli.Tr("the disk is too small for decisions.bytes and journal.bytes, so add space")
+		return cli.Tr("the disk is too small, so add space")
 	}
 	return cli.Tr("raise decisions.bytes or journal.bytes")
 }
