@@ -105,6 +105,7 @@ func (node *testNode) openState() {
 	})
 	must(err)
 	node.features.ownControls = owncontrols.New(node.features.env, node.checker)
+	must(node.access.openAuthors(node.features.shared))
 	must(node.reloadState())
 	must(node.startOwnData())
 	node.checker.MarkViewComplete(node.at)

@@ -22,7 +22,7 @@
 //
 //   - Assembly: node.go, base.go, environment.go, features.go, datadir.go, identity.go, fault.go
 //   - Ports: server.go, http.go, redis.go
-//   - Access: permissions.go, noderecords.go, guests.go, editors.go, revoked.go, refusals.go
+//   - Access: permissions.go, noderecords.go, guests.go, editors.go, defaulteditors.go, revoked.go, refusals.go
 //   - Checks: checks.go, view.go, keys.go, freshness.go, siblinglead.go, velocity.go, loadingcounters.go,
 //     paymentmemory.go, verified.go, unverified.go
 //   - Replication: replication.go, raft.go, raftpeer.go, members.go, peers.go, commands.go, rulesoff.go,

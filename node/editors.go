@@ -2,13 +2,15 @@ package node
 
 import (
 	"slices"
+	"strings"
+	"unicode/utf8"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/problem"
 )
 
-// editorDoors change exceptions or own rules.
+// editorDoors change exceptions, own lists or own rules.
 var editorDoors = []string{
 	apiv1.Overrides_PutOverride_FullMethodName,
 	apiv1.Overrides_PutOverrides_FullMethodName,
@@ -19,21 +21,63 @@ var editorDoors = []string{
 	apiv1.OwnLists_UndoOwnList_FullMethodName,
 }
 
-// requireEditor applies the setting "editors" to a caller whom the table has let in.
-func (a *access) requireEditor(caller identity.Identity, door string) error {
-	editors := a.cfg.Editors
-	if len(editors) == 0 || !slices.Contains(editorDoors, door) || slices.Contains(editors, caller.Name) {
-		return nil
-	}
-	return problem.Errorf("certificate: %q may not change exceptions or own rules on node %s; use a certificate listed in the node's editors setting",
-		caller.Name, a.cfg.Name)
+// readerDoors make backups, or return payments that the caller has not named. See also isSearch.
+var readerDoors = []string{
+	apiv1.Cluster_Backup_FullMethodName,
+	apiv1.Cluster_ConfirmBackup_FullMethodName,
+	apiv1.OwnData_BackupOwnData_FullMethodName,
+	apiv1.Activity_GetActivity_FullMethodName,
+	apiv1.Trials_TryRules_FullMethodName,
 }
 
-// requireFeedReader applies the setting "feed_readers" to a caller whom the table has let in.
-func (a *access) requireFeedReader(caller identity.Identity, door string) error {
-	if door != apiv1.Feed_ReadFeed_FullMethodName || slices.Contains(a.cfg.FeedReaders, caller.Name) {
+// isSearch reports whether a request lists decisions other than those of one transaction id. An id that is
+// not UTF-8 may be truncated to nothing, which matches every decision.
+func isSearch(request any) bool {
+	filter, ok := request.(*apiv1.ListDecisionsRequest)
+	return ok && (filter.TransactionId == "" || !utf8.ValidString(filter.TransactionId))
+}
+
+// requireName rejects an authorized caller if the door is open only to other certificate names.
+func (a *access) requireName(caller identity.Identity, door string) error {
+	switch {
+	case slices.Contains(editorDoors, door):
+		return a.requireEditor(caller)
+	case slices.Contains(readerDoors, door):
+		return a.requireReader(caller)
+	case door == apiv1.Feed_ReadFeed_FullMethodName && !slices.Contains(a.cfg.FeedReaders, caller.Name):
+		return problem.Errorf("certificate: %q may not read the feed of node %s; add this name to feed_readers in node.yaml, and restart the node",
+			caller.Name, a.cfg.Name)
+	}
+	return nil
+}
+
+// requireEditor applies the setting "editors", which replaces the default editors.
+func (a *access) requireEditor(caller identity.Identity) error {
+	editors := a.cfg.Editors
+	if slices.Contains(editors, caller.Name) || len(editors) == 0 && a.isDefaultEditor(caller) {
 		return nil
 	}
-	return problem.Errorf("certificate: %q may not read the feed of node %s; add this name to feed_readers in node.yaml, and restart the node",
-		caller.Name, a.cfg.Name)
+	if len(editors) == 0 {
+		editors = a.defaultEditors()
+	}
+	return problem.Errorf("certificate: %q may not change exceptions or own rules on node %s; use an editor's certificate, or put `%s` into node.yaml on each of your nodes, and restart them",
+		caller.Name, a.cfg.Name, settingLine("editors", editors, caller.Name))
+}
+
+// requireReader rejects the institution's programs. Nodes search on behalf of callers whom they have
+// authorized, and a guest finds only its own decisions.
+func (a *access) requireReader(caller identity.Identity) error {
+	if caller.Role == identity.RoleNode || !a.isOwnInstitution(caller) || a.isDefaultEditor(caller) {
+		return nil
+	}
+	if slices.Contains(a.cfg.Editors, caller.Name) || slices.Contains(a.cfg.FeedReaders, caller.Name) {
+		return nil
+	}
+	return problem.Errorf("certificate: %q may not make backups or search decisions on node %s; use an editor's certificate, or put `%s` into node.yaml on each of your nodes, and restart them",
+		caller.Name, a.cfg.Name, settingLine("feed_readers", a.cfg.FeedReaders, caller.Name))
+}
+
+// settingLine returns the line of node.yaml that adds a name to a list.
+func settingLine(key string, names []string, added string) string {
+	return key + ": [" + strings.Join(append(slices.Clone(names), added), ", ") + "]"
 }

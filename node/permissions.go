@@ -18,6 +18,7 @@ import (
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/node/base/env"
+	"github.com/risknet/risknet/node/base/shared"
 	"github.com/risknet/risknet/node/base/wire"
 	"github.com/risknet/risknet/store"
 )
@@ -35,13 +36,15 @@ import (
 //   - noderecords.go compares the certificates of other nodes with the node records, which are the
 //     ledger's list of nodes.
 //   - guests.go follows the stage and purposes of the institutions in the setting "serves".
-//   - editors.go limits changes to exceptions and own rules, and the feed, to named certificates.
+//   - editors.go limits changes to exceptions and own rules, backups, searches and the feed to named
+//     certificates.
 //   - revoked.go rejects revoked certificates on all ports.
 type access struct {
 	*base
 	store   *store.Store
 	records atomic.Pointer[nodeRecords] // nil until load is called
 	guests  map[string]*guest           // by institution
+	authors *shared.Set                 // see defaulteditors.go; nil until openAuthors is called
 }
 
 // newAccess returns the access control for an open store. Call load to read the node records.
@@ -378,7 +381,7 @@ func (a *access) mayUse(caller identity.Identity, door string) error {
 		allowed = true
 	}
 	if allowed {
-		return cmp.Or(a.requireEditor(caller, door), a.requireFeedReader(caller, door), a.validateGuestStage(caller, door))
+		return cmp.Or(a.requireName(caller, door), a.validateGuestStage(caller, door))
 	}
 	reason := problem.Errorf("allowed callers: %s", row.allowedCallers())
 	if scope == scopeOwn && a.isServed(caller) {
@@ -421,6 +424,11 @@ func (p *Permission) allowedCallers() i18n.Text {
 func (a *access) authorizeUnary(ctx context.Context, req any, info *grpc.UnaryServerInfo, next grpc.UnaryHandler) (any, error) {
 	if err := a.authorize(ctx, info.FullMethod); err != nil {
 		return nil, err
+	}
+	if isSearch(req) {
+		if err := a.requireReader(callerOf(ctx)); err != nil {
+			return nil, wire.AddErrorDetails(rpcerror.From(err, problem.Forbidden))
+		}
 	}
 	out, err := next(ctx, req)
 	return out, wire.AddErrorDetails(err)

@@ -20,6 +20,7 @@ var inChinese = map[string]string{
 	"confirmations":      "送达确认",
 	"creditcodes":        "商户的统一社会信用代码",
 	"drafts":             "草稿",
+	"editors":            "默认可修改自有设置的证书",
 	"escrows":            "资金监管",
 	"exceptions":         "自定义例外",
 	"findings":           "事后结论",

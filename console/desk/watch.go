@@ -126,7 +126,7 @@ func (d *Desk) examineNode(ctx context.Context, node *apiv1.Node) (warning i18n.
 	case status.Code(err) == codes.PermissionDenied:
 		return i18n.Textf("Node %s does not let the desk change exceptions or own rules. Ask its operator to add %q to the editors setting.", node.Name, d.own.Name), true
 	case err == nil && !response.HasEditors:
-		return i18n.Textf("At node %s, any certificate of your institution can change exceptions without four-eyes approval. Ask its operator to set editors to [%q].", node.Name, d.own.Name), true
+		return i18n.Textf("At node %s, your officers' own certificates can change exceptions without four-eyes approval. Ask its operator to set editors to [%q].", node.Name, d.own.Name), true
 	}
 	return warning, err == nil
 }

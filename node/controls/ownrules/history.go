@@ -41,6 +41,14 @@ func readHistory(records *shared.Set) (h history) {
 	return h
 }
 
+// Publishers returns the certificate name of each stored publication.
+func (k *Keeper) Publishers() (names []string) {
+	for _, p := range k.current.Load().history {
+		names = append(names, p.By)
+	}
+	return names
+}
+
 func (h history) newest() *apiv1.OwnPublication {
 	if len(h) == 0 {
 		return noPublication

@@ -85,9 +85,6 @@ func (s *statusJSON) printMissingSettings(w io.Writer) {
 	if names := s.namesOf(func(c *ownControlsJSON) bool { return c.NoBackups }); names != "" {
 		cli.Printf(w, "%s: backup.dir is not set, so you could lose your own data if a disk fails\n", names)
 	}
-	if names := s.namesOf(func(c *ownControlsJSON) bool { return c.NoEditors }); names != "" {
-		cli.Printf(w, "%s: editors is not set, so any of your certificates can change exceptions and own lists\n", names)
-	}
 }
 
 func (s *statusJSON) namesOf(isWanted func(*ownControlsJSON) bool) string {
