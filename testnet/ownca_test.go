@@ -66,6 +66,7 @@ func TestPrivateCAIsAcceptedOnlyByOwnNode(t *testing.T) {
 		cfg.Development, cfg.Redis.Plain = true, false
 		if cfg.Name == "n2" {
 			cfg.TLS.Programs = privateCA.file("own.pem") // the CA that certifies client programs
+			cfg.Editors = []string{"till-7", "prometheus"}
 		}
 	}})
 	for role, subject := range map[string]string{

@@ -55,7 +55,7 @@ func TestOtherInstitutionGetsNoOwnRecord(t *testing.T) {
 		}
 		return count
 	}
-	own := n.caller("n2", identity.RoleOperator, "member-1", "ann")
+	own := n.caller("n2", identity.RoleOperator, "member-1", "profile")
 	if countRecords(own.receiveAll(n.ctx, "/risknet.v1.OwnData/BackupOwnData")) != 2 {
 		t.Fatal("the institution's own backup lacks a record")
 	}

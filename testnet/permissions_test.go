@@ -187,6 +187,7 @@ func TestPermissionsOfEachRole(t *testing.T) {
 	t.Parallel()
 	n := startWithOptions(t, Options{Nodes: 2, Voters: 1, Tune: func(cfg *config.Config) {
 		cfg.Development = true
+		cfg.Editors = []string{"n2"} // so that only the role and the institution decide
 		cfg.Serves = append(cfg.Serves, "guest")
 		cfg.Redis.Plain = false
 	}})
