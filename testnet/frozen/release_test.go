@@ -194,6 +194,9 @@ func loadNodeConfig(t *testing.T, dir, name string) config.Config {
 		t.Fatal(err)
 	}
 	cfg.FaultControl, cfg.Listen.Redis = "", ""
+	if len(cfg.FeedReaders) == 0 { // the upgrade step for a certificate that searches; the first release stored no authors
+		cfg.FeedReaders = []string{hubAppProfile}
+	}
 	cfg.Stale.MaxAge, cfg.Limits.CheckWait = time.Hour, time.Minute // so that a slow machine does not change answers
 	return cfg
 }
