@@ -4,19 +4,22 @@ import (
 	"slices"
 
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/duty"
 )
 
 // Member answers a list membership query. It reports whether one of the subjects has a listing in
-// force, other than as a victim. [Checker.Review] does the same and returns the reasons. If the
-// view is stale, a negative answer is unreliable.
+// force, other than as a victim. For the institution's own callers, a block of its own counts too, and a listing
+// that an exception replaces does not. If the view is stale, a negative answer is unreliable.
 func (c *Checker) Member(q *Query, v *risk.Verdict) (listed, stale bool, err error) {
-	if q.Payment.Purpose != 0 && q.Payment.Purpose != risk.PurposeScreening {
-		err := c.Review(q, v)
-		return isMember(v), v.Stale, err
-	}
+	isOwn := c.exceptionsApplyTo(q)
+	areControlsMissing := isOwn && c.areOwnControlsMissing()
 	view, now := c.Load(), c.config.Now()
 	if view.source == nil {
 		return false, false, ErrEmpty
+	}
+	isScreening := q.Payment.Purpose == 0 || q.Payment.Purpose == risk.PurposeScreening
+	if !isScreening || areControlsMissing || isOwn && view.hasOwnControls() {
+		return c.findMember(q, v)
 	}
 	at, surelyUnlisted := max(now.UnixMilli(), view.Time), true
 	for i := range q.Subjects {
@@ -45,7 +48,8 @@ type TokenStatus uint8
 const (
 	Unlisted     TokenStatus = iota // no listing in force
 	Undetermined                    // possibly listed; call Member to find out
-	Listed                          // a listing in force
+	Listed                          // a listing or a block in force
+	Excepted                        // an exception may replace the listings of the subject's other tokens too; call Member
 )
 
 // lookupBatchSize is the number of tokens looked up together, so that their CPU cache misses
@@ -53,8 +57,10 @@ const (
 const lookupBatchSize = 32
 
 // LookupTokens looks up many tokens in one view, without reading listings. It stores the status of
-// asked[i] in statuses[i]. If the view is stale, Unlisted is unreliable.
-func (c *Checker) LookupTokens(asked []risk.TokenLookup, statuses []TokenStatus) (stale bool, err error) {
+// asked[i] in statuses[i]. institution is the caller's, as in [Query]. If the view is stale, Unlisted is unreliable.
+func (c *Checker) LookupTokens(institution string, asked []risk.TokenLookup, statuses []TokenStatus) (stale bool, err error) {
+	isOwn := c.isOwnInstitution(institution)
+	areControlsMissing := isOwn && c.areOwnControlsMissing() // before the view; see workspace.loadOwnControls
 	view, now := c.Load(), c.config.Now()
 	if view.source == nil {
 		return false, ErrEmpty
@@ -79,9 +85,46 @@ func (c *Checker) LookupTokens(asked []risk.TokenLookup, statuses []TokenStatus)
 				statuses[i] = view.statusOf(fingerprint, &asked[i], at)
 			}
 		}
+		if isOwn && view.hasOwnControls() {
+			view.applyOwnControls(fingerprints[:n], asked, statuses, now.UnixMilli())
+		}
 		asked, statuses = asked[n:], statuses[n:]
 	}
-	return c.isStaleAt(now), nil
+	return areControlsMissing || c.isStaleAt(now), nil
+}
+
+func (c *Checker) areOwnControlsMissing() bool {
+	state := c.ownControls.Load()
+	return state != nil && state.AreMissing
+}
+
+func (v *View) hasOwnControls() bool { return v.exceptions.filter != nil || v.ownLists != nil }
+
+// applyOwnControls corrects the statuses of a batch of tokens by the institution's own lists and exceptions.
+func (v *View) applyOwnControls(fingerprints []uint64, asked []risk.TokenLookup, statuses []TokenStatus, nodeTime int64) {
+	if lists := v.ownLists; lists != nil {
+		lists.blocks.prefetch(fingerprints)
+		for i, fingerprint := range fingerprints {
+			if lists.blocks.bloomMayContain(fingerprint) && statuses[i] != Listed && lists.hasBlock(fingerprint, Key{asked[i].Kind, asked[i].Token}, nodeTime) {
+				statuses[i] = Listed
+			}
+		}
+	}
+	if v.exceptions.filter == nil {
+		return
+	}
+	v.exceptions.filter.prefetch(fingerprints)
+	for i, fingerprint := range fingerprints {
+		if e, isInForce := v.exceptions.find(fingerprint, Key{asked[i].Kind, asked[i].Token}, nodeTime); isInForce && !e.HasListing() {
+			statuses[i] = Excepted
+		} else if statuses[i] == Unlisted && (isInForce || v.filter.mayContain(fingerprint) && v.hasSecondException(&asked[i])) {
+			statuses[i] = Undetermined // an import's advice can block a victim, whose listing does not count
+		}
+	}
+}
+
+func (v *View) hasSecondException(asked *risk.TokenLookup) bool {
+	return v.exceptions.Lookup(Key{asked.Kind, duty.SecondToken(asked.Token)}) != nil
 }
 
 // statusOf answers from the hint of a token that has passed the Bloom filter.
@@ -106,15 +149,20 @@ func (c *Checker) findMember(q *Query, v *risk.Verdict) (listed, stale bool, err
 		return false, false, err
 	}
 	q.work.countLookups()
+	q.work.addMissingControls()
+	listed = slices.ContainsFunc(v.Reasons, q.work.makesMember)
 	q.work.finish()
-	return isMember(v), v.Stale, nil
+	return listed, v.Stale, nil
 }
 
-// isMember reports whether a verdict includes a listing for someone other than a victim. Victims
-// are excluded because callers reject a subject if the result is true. A damaged listing counts,
-// because it may refer to a suspect.
-func isMember(v *risk.Verdict) bool {
-	return slices.ContainsFunc(v.Reasons, func(r risk.Reason) bool {
-		return r.Rule == risk.ReasonDamage || r.Rule == "" && r.Part != risk.CaseRoleVictim
-	})
+// makesMember reports whether a reason is a block of our own, or a listing that no exception replaces. Victims
+// are excluded because callers reject a member. A damaged listing counts, because it may refer to a suspect.
+func (w *workspace) makesMember(r risk.Reason) bool {
+	switch r.Rule {
+	case risk.ReasonOverride:
+		return r.Advice > risk.Observe
+	case "": // an exception cannot replace some listings of authorities, which then keep their advice
+		return r.Part != risk.CaseRoleVictim && (r.Advice > risk.Observe || !w.isStillOverridden(&w.subjects[r.Subject], 0))
+	}
+	return r.Rule == risk.ReasonDamage
 }

@@ -167,7 +167,7 @@ func TestLookupTokensAgreesWithMember(t *testing.T) {
 		for i, k := range keys {
 			asked[i] = risk.TokenLookup{Kind: k.Kind, Token: k.Token}
 		}
-		stale, err := c.LookupTokens(asked, known)
+		stale, err := c.LookupTokens("", asked, known)
 		if err != nil || stale {
 			t.Fatalf("stale %t, %v", stale, err)
 		}
@@ -194,7 +194,7 @@ func TestLookupTokensAgreesWithMember(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := empty.LookupTokens(nil, nil); !errors.Is(err, ErrEmpty) {
+	if _, err := empty.LookupTokens("", nil, nil); !errors.Is(err, ErrEmpty) {
 		t.Errorf("a checker without a state: %v", err)
 	}
 }

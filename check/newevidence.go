@@ -8,6 +8,7 @@ import (
 )
 
 // An exception other than a manual allow is a judgment on the evidence at its time, so it must not hide later evidence.
+// A manual allow yields only to a later block of the institution's own.
 
 func (e *Exception) asManual() duty.Exception {
 	return duty.Exception{Advice: e.Advice, Since: cmp.Or(e.Since, e.Changed), Leaf: e.Leaf}
@@ -19,13 +20,13 @@ func (w *workspace) findIn(set *Exceptions, key Key) (e *Exception, isInForce bo
 
 // isStillOverridden reports whether any of a subject's manual exceptions replaces its listings and own-list entries.
 func (w *workspace) isStillOverridden(s *Subject, firstInForce int) bool {
-	if w.view.predatesDuties() {
-		return true
-	}
 	for i := range s.Asked {
 		key := Key{s.Asked[i].Kind, s.Asked[i].Token}
 		e, isInForce := w.findIn(w.exceptions, key)
-		if isInForce && !e.HasListing() && !w.hasNewListing(e.asManual(), key, firstInForce) && !w.hasNewEntry(e.asManual(), s) {
+		if !isInForce || e.HasListing() {
+			continue
+		}
+		if w.view.predatesDuties() || !w.hasNewListing(e.asManual(), key, firstInForce) && !w.hasNewEntry(e.asManual(), s) {
 			return true
 		}
 	}
@@ -40,7 +41,7 @@ func (w *workspace) hasNewListing(e duty.Exception, key Key, firstInForce int) b
 		baseline = duty.Baseline(note.Comment)
 	}
 	second, isInForce := w.findIn(w.exceptions, Key{key.Kind, duty.SecondToken(key.Token)})
-	hasNewAdvice := isInForce && second.IsSecond && e.YieldsToAdvice(second.Leaf, second.Changed)
+	hasNewAdvice := isInForce && second.IsSecond && e.YieldsToAdvice(second.Advice, second.Leaf, second.Changed)
 	for _, found := range w.inForce[firstInForce:] {
 		l := &found.Listing
 		if hasNewAdvice && l.Reporter == second.Reporter && second.MayBelongToListing(l.ID.Leaf, l.ReportedAt) {
@@ -58,11 +59,15 @@ func (w *workspace) hasNewEntry(e duty.Exception, s *Subject) bool {
 	if w.view.ownLists == nil {
 		return false
 	}
-	for _, set := range w.view.ownLists.byAdvice {
-		for i := range s.Asked {
-			if entry, isInForce := w.findIn(set, Key{s.Asked[i].Kind, s.Asked[i].Token}); isInForce && e.YieldsToEntry(entry.Since) {
+	for i := range s.Asked {
+		key := Key{s.Asked[i].Kind, s.Asked[i].Token}
+		for _, set := range w.view.ownLists.byAdvice {
+			if entry, isInForce := w.findIn(set, key); isInForce && e.YieldsToEntry(entry.Advice, entry.Since) {
 				return true
 			}
+		}
+		if entry, isInForce := w.findIn(w.view.ownLists.singles, key); isInForce && e.IsAllowlist() && e.YieldsToEntry(entry.Advice, entry.Changed) {
+			return true
 		}
 	}
 	return false
@@ -78,7 +83,7 @@ func (w *workspace) addSecondException(key Key, list []risk.ListingDetail, subje
 		return
 	}
 	first, isInForce := w.findIn(w.exceptions, key)
-	if !isInForce || first.HasListing() || first.asManual().YieldsToAdvice(second.Leaf, second.Changed) {
+	if !isInForce || first.HasListing() || first.asManual().YieldsToAdvice(second.Advice, second.Leaf, second.Changed) {
 		w.addReason(overrideReason(second, subject))
 	}
 }
@@ -94,7 +99,9 @@ func (w *workspace) isAllowedUnderOlderKey(lookups []risk.TokenLookup, index int
 			continue
 		}
 		if e, isInForce := w.findIn(w.exceptions, Key{lookups[i].Kind, lookups[i].Token}); isInForce && e.asManual().IsAllowlist() {
-			return true
+			second, _ := w.findIn(w.exceptions, Key{lookups[i].Kind, duty.SecondToken(lookups[i].Token)})
+			hadYielded := second != nil && second.IsSecond && second.Changed > e.Changed
+			return !hadYielded
 		}
 	}
 	return false

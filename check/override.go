@@ -17,6 +17,10 @@ func (c *Checker) SetExceptions(set *Exceptions) {
 
 // exceptionsApplyTo reports whether a query comes from the institution that made the exceptions.
 func (c *Checker) exceptionsApplyTo(q *Query) bool {
+	return q.Foreign == nil && c.isOwnInstitution(q.Institution)
+}
+
+func (c *Checker) isOwnInstitution(name string) bool {
 	own := c.config.Institution
-	return q.Foreign == nil && (q.Institution == own || q.Institution == "" || own == "")
+	return name == own || name == "" || own == ""
 }

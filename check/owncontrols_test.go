@@ -43,8 +43,8 @@ func TestAnswersSayIfOwnControlsAreMissingOrOld(t *testing.T) {
 			if v.Advice != want || v.Stale != tc.isStale || hasReason(v, risk.ReasonOwnControlsOld) != tc.isMarked {
 				t.Errorf("got %+v", v)
 			}
-			if _, isStale, err := c.Member(q, &risk.Verdict{}); isStale || err != nil {
-				t.Errorf("a look-up of the shared list alone is stale: %t, %v", isStale, err)
+			if _, isStale, err := c.Member(q, &risk.Verdict{}); isStale != tc.isStale || err != nil {
+				t.Errorf("the membership is stale: %t, %v", isStale, err)
 			}
 		})
 	}

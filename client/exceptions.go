@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"math"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -82,7 +83,7 @@ func WithPerson(ctx context.Context, name string) context.Context {
 
 // PutOverride sets an exception on the node. It replaces the identifier's earlier exception, even if that was made
 // under another code of the same institution. If an account's number is a UnionPay card number, the card gets
-// the exception too, unless it has a different one.
+// the exception too, unless it has a different one. The result has only the new exception, as the node has stored it.
 func (c *Client) PutOverride(ctx context.Context, e Exception) ([]*apiv1.Override, error) {
 	list, err := c.makeOverrides(ctx, e)
 	if err != nil {
@@ -104,7 +105,9 @@ func (c *Client) PutOverride(ctx context.Context, e Exception) ([]*apiv1.Overrid
 		if _, err := c.RemoveOverrides(ctx, replaced); err != nil {
 			return nil, err
 		}
-		return c.Overrides(ctx)
+		all, _, err := c.OverridesWithoutListing(ctx, math.MaxInt)
+		isAnother := func(o *apiv1.Override) bool { return !proto.Equal(o.Tokens[0], list[0].Tokens[0]) }
+		return slices.DeleteFunc(all, isAnother), err
 	}
 	out, err := changeExceptions(ctx, c, areBlocks(list), func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.OverridesResponse, error) {
 		return apiv1.NewOverridesClient(conn).PutOverride(ctx, list[0])

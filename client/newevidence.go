@@ -31,7 +31,7 @@ func (x *ownExceptions) findSecond(lookup *risk.TokenLookup, first *ownException
 	if second == nil || !second.isSecond {
 		return nil
 	}
-	if first != nil && first.reporter == "" && !first.asManual().YieldsToAdvice(second.leaf, second.changedMs) {
+	if first != nil && first.reporter == "" && !first.asManual().YieldsToAdvice(second.advice, second.leaf, second.changedMs) {
 		return nil
 	}
 	return second

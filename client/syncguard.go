@@ -26,9 +26,7 @@ func (run *importRun) stageFormerTokens(parts []casePart) {
 	}
 	for i := range parts {
 		for _, former := range run.Keys.ring.ReplacedTokens(parts[i].subject) {
-			if former.Epoch == parts[i].token.Epoch {
-				staging.ReplaceToken(former.Token, parts[i].token.Token)
-			}
+			staging.ReplaceToken(former, parts[i].token)
 		}
 	}
 }
@@ -133,8 +131,8 @@ func (h *heldRecords) discard() {
 // can export its entries only after it has seen the reports.
 type StagingExporter interface {
 	StagesReports()
-	// ReplaceToken says that a reported subject had another token under the same key, as before a merger.
-	ReplaceToken(former, current risk.Token)
+	// ReplaceToken says that a reported subject had another token before a merger, or under an older key.
+	ReplaceToken(former, current risk.TokenLookup)
 	// RecordAccountCard says that an account in the file has the number of this card.
 	RecordAccountCard(account, card risk.Token)
 }

@@ -116,7 +116,7 @@ const (
 	// MaxPostponement is how far into the future a person can postpone the decision.
 	MaxPostponement = 90 * day
 	// MaxSuspension is how long the money stays in escrow after the listings have stopped justifying
-	// it. A payout cannot be reversed, so a reporter needs time to correct a slip, and the network's
+	// it, unless they have merely expired. A payout cannot be reversed, so a reporter needs time to correct a slip, and the network's
 	// operator to review a listing. The value matches the longest hold without a police or court document.
 	MaxSuspension = 72 * time.Hour
 	// Retention is how long an ended escrow with no open money is stored after its last event.

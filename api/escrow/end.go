@@ -18,13 +18,30 @@ func (l *Listings) RequireImmediateEnd(startedAt int64) bool {
 	if !hasFinding && !l.IsProtected {
 		return false
 	}
-	restored := l.withRecentChangesTakenBack()
-	for _, detail := range restored.All {
-		detail.Listing.Item.Expiry += MaxSuspension.Milliseconds() // a late renewal is a slip too
-	}
+	restored := l.withRecentChangesTakenBack().withoutExpiry(startedAt)
 	// Confidence is left out, because a wrong policy can be rolled back.
 	weight := restored.weigh(true)
 	return !weight.Authority && (weight.Origins < 2 || l.IsProtected)
+}
+
+// HaveMerelyExpired reports whether the listings would justify the escrow that started at startedAt, if none had
+// expired since. An expiry says nothing in the merchant's favor, so a person must decide about the withheld orders.
+func (l *Listings) HaveMerelyExpired(startedAt int64) bool {
+	return !l.JustifiesEscrow() && l.withoutExpiry(startedAt).JustifiesEscrow()
+}
+
+// withoutExpiry returns a copy of the listings in which none has expired after since.
+func (l *Listings) withoutExpiry(since int64) *Listings {
+	restored := *l
+	restored.All = nil
+	for _, original := range l.All {
+		detail := *original
+		if item := &detail.Listing.Item; item.Expiry > since {
+			item.Expiry = max(item.Expiry, l.Now+1)
+		}
+		restored.All = append(restored.All, &detail)
+	}
+	return &restored
 }
 
 // isFinding reports whether an end reason means that a listing was found to be wrong. The hub's

@@ -25,6 +25,9 @@ type State struct {
 	PostponeReason string
 	// SuspendedUntil is zero unless the escrow is suspended.
 	SuspendedUntil int64
+	// HasExpiredListings is set if the escrow is suspended only because listings have expired. It then lasts
+	// beyond SuspendedUntil, for as long as it withholds an order.
+	HasExpiredListings bool
 	// LedgerSize is the largest ledger size recorded in the events. A node with a shorter ledger
 	// must not end the escrow, because it may not have seen the listings that
 	// justify it.
@@ -57,8 +60,9 @@ func StateOf(events []*Event) *State {
 			if s.SuspendedUntil == 0 { // several nodes may have recorded the suspension
 				s.SuspendedUntil = e.UntilMs
 			}
+			s.HasExpiredListings = s.HasExpiredListings || e.Reference == ListingExpired
 		case Resume:
-			s.SuspendedUntil = 0
+			s.SuspendedUntil, s.HasExpiredListings = 0, false
 		case End:
 			s.End, s.SuspendedUntil = e, 0
 		}
@@ -125,8 +129,14 @@ func (s *State) View(orders []*Order) *apiv1.Escrow {
 			sum.ToDo += o.Open
 		}
 	}
+	if s.HasExpiredListings && view.KeptOrders > 0 {
+		view.SuspendedUntilMs = 0
+	}
 	return view
 }
+
+// WaitsAfterExpiry reports whether an escrow is suspended until a person has decided about its withheld orders.
+func WaitsAfterExpiry(v *apiv1.Escrow) bool { return v.State == Suspended && v.SuspendedUntilMs == 0 }
 
 // DecisionDue returns the time by which a person has to decide about the withheld orders. expiresAt
 // is when the escrow's listings expire, or zero. A date that a person has set does not depend on it.
@@ -152,8 +162,7 @@ func NeedsDecision(v *apiv1.Escrow, now int64) bool {
 	return v.State != Ended && v.KeptOrders > 0 && now >= v.DecideByMs-DecisionReminderLead.Milliseconds()
 }
 
-// ExpiresSoon reports whether the escrow's listings expire soon, which would make its withheld orders
-// payable to the merchant.
+// ExpiresSoon reports whether the escrow's listings expire soon, which would suspend it.
 func ExpiresSoon(v *apiv1.Escrow, now int64) bool {
 	return v.ExpiresAtMs != 0 && v.KeptOrders > 0 && now >= v.ExpiresAtMs-ExpiryAhead.Milliseconds()
 }

@@ -339,7 +339,10 @@ type DeskReport struct {
 	State       string `protobuf:"bytes,3,opt,name=state,proto3" json:"state,omitempty"`
 	ExpiresAtMs int64  `protobuf:"varint,4,opt,name=expires_at_ms,json=expiresAtMs,proto3" json:"expires_at_ms,omitempty"`
 	// A check with this min_size sees the report, or its lift.
-	Size          uint64 `protobuf:"varint,5,opt,name=size,proto3" json:"size,omitempty"`
+	Size uint64 `protobuf:"varint,5,opt,name=size,proto3" json:"size,omitempty"`
+	// The kinds of the subjects that were not listed, because an earlier listing of theirs was cleared. To list
+	// one again, report it alone with new evidence.
+	LeftOut       []string `protobuf:"bytes,6,rep,name=left_out,json=leftOut,proto3" json:"left_out,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -409,6 +412,13 @@ func (x *DeskReport) GetSize() uint64 {
 	return 0
 }
 
+func (x *DeskReport) GetLeftOut() []string {
+	if x != nil {
+		return x.LeftOut
+	}
+	return nil
+}
+
 var File_risknet_v1_desk_proto protoreflect.FileDescriptor
 
 const file_risknet_v1_desk_proto_rawDesc = "" +
@@ -438,14 +448,15 @@ const file_risknet_v1_desk_proto_rawDesc = "" +
 	"\x0fDeskLiftRequest\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x12\n" +
-	"\x04note\x18\x03 \x01(\tR\x04note\"\x8e\x01\n" +
+	"\x04note\x18\x03 \x01(\tR\x04note\"\xa9\x01\n" +
 	"\n" +
 	"DeskReport\x12\x18\n" +
 	"\aoutcome\x18\x01 \x01(\tR\aoutcome\x12\x18\n" +
 	"\alisting\x18\x02 \x01(\tR\alisting\x12\x14\n" +
 	"\x05state\x18\x03 \x01(\tR\x05state\x12\"\n" +
 	"\rexpires_at_ms\x18\x04 \x01(\x03R\vexpiresAtMs\x12\x12\n" +
-	"\x04size\x18\x05 \x01(\x04R\x04size2\xcb\x01\n" +
+	"\x04size\x18\x05 \x01(\x04R\x04size\x12\x19\n" +
+	"\bleft_out\x18\x06 \x03(\tR\aleftOut2\xcb\x01\n" +
 	"\x04Desk\x12?\n" +
 	"\x06Report\x12\x1d.risknet.v1.DeskReportRequest\x1a\x16.risknet.v1.DeskReport\x12E\n" +
 	"\tGetReport\x12 .risknet.v1.DeskGetReportRequest\x1a\x16.risknet.v1.DeskReport\x12;\n" +

@@ -41,7 +41,8 @@ type Escrow struct {
 	DecideByMs int64 `protobuf:"varint,8,opt,name=decide_by_ms,json=decideByMs,proto3" json:"decide_by_ms,omitempty"`
 	// Why a person has kept the orders for longer, or has ended the escrow.
 	Words string `protobuf:"bytes,9,opt,name=words,proto3" json:"words,omitempty"`
-	// While it is suspended: it ends then, unless the listings permit it again.
+	// While it is suspended: it ends then, unless the listings permit it again. Zero if the listings have merely
+	// expired: the escrow then lasts until a person has decided about the withheld orders.
 	SuspendedUntilMs int64 `protobuf:"varint,10,opt,name=suspended_until_ms,json=suspendedUntilMs,proto3" json:"suspended_until_ms,omitempty"`
 	EndedAtMs        int64 `protobuf:"varint,11,opt,name=ended_at_ms,json=endedAtMs,proto3" json:"ended_at_ms,omitempty"`
 	// listing_withdrawn, listing_expired, listing_undone, listing_lifted, listing_suspended, complaint, too_few_origins
@@ -56,8 +57,8 @@ type Escrow struct {
 	KeptOrders uint32 `protobuf:"varint,16,opt,name=kept_orders,json=keptOrders,proto3" json:"kept_orders,omitempty"`
 	// Orders for which the settlement system has something to do.
 	ToDoOrders uint32 `protobuf:"varint,17,opt,name=to_do_orders,json=toDoOrders,proto3" json:"to_do_orders,omitempty"`
-	// While it is running: its listings expire then, unless they are renewed. The escrow ends 72 hours later,
-	// and the kept orders are due to the merchant.
+	// While it is running: its listings expire then, unless they are renewed. The escrow is then suspended,
+	// and withholds its orders until a person decides.
 	ExpiresAtMs   int64 `protobuf:"varint,18,opt,name=expires_at_ms,json=expiresAtMs,proto3" json:"expires_at_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

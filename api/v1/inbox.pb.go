@@ -161,6 +161,9 @@ type InboxEntry struct {
 	// holds; holds_kept: they stay for police or a court; holds_unmatched: their merchant is not known; holds_doubted: the
 	// listing was another institution's, or has lapsed.
 	// payments_stopped: more than usual. listings_doubted: the new ones of a reporter stop unusually many payments somewhere.
+	// hold_expired: a hold on the funds of the institution's merchant has reached its end.
+	// allowed_reported: an allow exception hides a listing that was reported or made stricter later.
+	// inbox_full: count open entries were dropped; reason is their kind.
 	// exceptions_unneeded: exceptions of the institution let somebody pass whose listing was taken back since.
 	// payments_can_go_on: rules had held or refused payments, and nothing stops them since the rules have changed.
 	// escrow_possible: the reports about a watched merchant permit an escrow. escrow_decide, escrow_due, escrow_suspended,

@@ -216,7 +216,8 @@ type OwnListGroup struct {
 	ExpiresAtMs int64                  `protobuf:"varint,3,opt,name=expires_at_ms,json=expiresAtMs,proto3" json:"expires_at_ms,omitempty"`
 	// 16 bytes for each.
 	Tokens []byte `protobuf:"bytes,4,opt,name=tokens,proto3" json:"tokens,omitempty"`
-	// If the entries renew earlier ones, when those were first imported. The node sets it, and ignores it in a request.
+	// If the entries renew earlier ones, when those were first imported. The node sets it. A request needs it only
+	// for entries whose token has changed.
 	SinceMs       int64 `protobuf:"varint,5,opt,name=since_ms,json=sinceMs,proto3" json:"since_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -15,6 +15,7 @@ import (
 
 	"github.com/risknet/risknet/api/rpcerror"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/complaints"
 	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/testkit/await"
 	"github.com/risknet/risknet/risk"
@@ -191,4 +192,36 @@ func TestExpiredCommandIsSignedAgain(t *testing.T) {
 
 	cases.call("Lift", `{"key":"k","reason":"withdrawn"}`).Want(200, "withdrawn")
 	wantInTrail(site, 1, `"act":"listing.lift","step":"failed"`)
+}
+
+func TestProgramIsToldOfAClearedIdentifier(t *testing.T) {
+	t.Parallel()
+	site := desktest.New(t).Start()
+	cases, node := newProgram(site, "member-1", "cases"), site.Client("member-1")
+	const request = `{"key":%q,"code":12,"subjects":[{"kind":"merchant","value":"0102/CASE"},{"kind":"phone","value":"13905716666"}]}`
+	if first := cases.call("Report", fmt.Sprintf(request, "first")).Want(200, "created"); first.Has(`"phone"`) {
+		t.Errorf("got %s", first.HTML)
+	}
+
+	subject, err := node.ListedSubject(t.Context(), risk.KindPhone, "13905716666")
+	site.Must(err)
+	listings, err := node.ListingsOf(t.Context(), subject.Kind, subject.Tokens)
+	site.Must(err)
+	id, err := risk.ParseItemID(listings[0].Id)
+	site.Must(err)
+	hub, err := site.Client("hub").Author(t.Context())
+	site.Must(err)
+	_, complaint := complaints.NewComplaintReceipt()
+	filing := risk.Filing{Listing: id, Complaint: complaint, Ground: risk.NotMe}
+	_, err = complaints.Complain(t.Context(), hub, []complaints.PreparedComplaint{{Filing: filing, Words: risk.NewBody(nil)}})
+	site.Must(err)
+	reporter, err := node.Author(t.Context())
+	site.Must(err)
+	answer := risk.ComplaintAnswer{Complaint: complaint, Act: risk.Concede}
+	_, err = complaints.AnswerComplaints(t.Context(), reporter, []complaints.PreparedAct{{ComplaintAnswer: answer, Words: risk.NewBody(nil)}})
+	site.Must(err)
+
+	const leftOut = `"leftOut": ?\[\s*"(phone)"\s*\]`
+	cases.call("Report", fmt.Sprintf(request, "second")).Want(200).Find(leftOut)
+	cases.call("GetReport", `{"key":"second"}`).Want(200).Find(leftOut)
 }

@@ -40,7 +40,7 @@ func explainEscrow(e *apiv1.InboxEntry) []Text {
 	case e.What == "escrow_decide":
 		return []Text{i18n.Textf("decide by %[2]s what to do with %[1]s not yet delivered: pay the merchant, return the funds to the buyers, or keep them in escrow with a reason and a new deadline: risknet escrow decide %[3]s pay|return|keep", orders, formatUTC(e.DueMs), e.Escrow)}
 	case e.What == "escrow_expiring":
-		return []Text{i18n.Textf("the merchant's listings expire at %[2]s. Escrow %[3]s ends 72 hours later, and the merchant is paid for %[1]s not yet delivered. If the risk remains, report the merchant yourself, and ask the buyers' institutions to submit or renew their own reports. Or decide before the listings expire: risknet escrow decide %[3]s pay|return",
+		return []Text{i18n.Textf("the merchant's listings expire at %[2]s. Escrow %[3]s then accepts no new orders, and withholds %[1]s until you decide. If the risk remains, report the merchant yourself, and ask the other reporters to renew their reports",
 			orders, formatUTC(e.DueMs), e.Escrow)}
 	case e.What == "escrow_due":
 		return []Text{i18n.Textf("pay out or return the funds for %[1]s: risknet escrow orders %[2]s --to-do", orders, e.Escrow)}

@@ -28,6 +28,9 @@ func explainHoldEntry(e *apiv1.InboxEntry) (texts []Text) {
 	if e.What == "hold_ending" && e.State != "done" {
 		texts = append(texts, i18n.Textf("the merchant is paid when the hold expires, unless the funds are returned to the payer first; the police or a court can also have the hold extended"))
 	}
+	if e.What == "hold_expired" && e.State != "done" {
+		texts = append(texts, i18n.Textf("the hold no longer keeps the funds; check that they were paid out to the merchant, or record their return to the payer"))
+	}
 	return texts
 }
 

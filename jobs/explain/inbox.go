@@ -59,6 +59,10 @@ func Entry(e *apiv1.InboxEntry) (texts []Text) {
 		texts = append(texts, i18n.Textf("the weight of your reports is now %[1]s, down from %[2]s, because %[3]s", formatShare(e.Share), formatShare(e.UsualShare), reason))
 	case e.What == "reports_undone":
 		texts = append(texts, i18n.Textf("the hub has undone %[1]s that you reported; resubmit only the correct ones", i18n.Count(int(e.Count), "listing")))
+	case e.What == "allowed_reported":
+		texts = append(texts, i18n.Textf("your allow exception hides this later report; if the report is right, run risknet override remove"))
+	case e.What == "inbox_full":
+		texts = append(texts, i18n.Textf("the inbox was full, so it dropped open entries from its largest flood (%[1]s in all, of the kind %[2]s); find the cause, and close the entries that you do not need", FormatNumber(int(e.Count)), e.Reason))
 	case e.What == "exceptions_unneeded" && e.Count > 0:
 		texts = append(texts, i18n.Textf("you no longer need %[1]s, because the overridden listings were undone; view your exceptions with risknet override list, and remove the unneeded ones with risknet override remove", i18n.Count(int(e.Count), "exception")))
 	case e.What == "complaint_ended" && e.Passed && (e.Outcome == "upheld" || e.Outcome == "amended" || e.Outcome == "cancelled"):

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"iter"
-	"maps"
 	"slices"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
@@ -57,7 +56,7 @@ func privateListsOf(ctx context.Context, node *client.Client, subject *apiv1.Sub
 
 type allowExceptions map[kindAndToken]*apiv1.Override
 
-// readAllowExceptions serves only warnings, so it ignores errors. A guest, for example, may not read exceptions.
+// readAllowExceptions ignores errors, because a guest, for example, may not read exceptions.
 func readAllowExceptions(ctx context.Context, node *client.Client) allowExceptions {
 	exceptions, _, _ := node.OverridesWithoutListing(ctx, MaxExceptionsToRead)
 	allowed := allowExceptions{}
@@ -87,14 +86,16 @@ func (a allowExceptions) warningsFor(keys iter.Seq[kindAndToken]) (w Warnings) {
 	return w
 }
 
-func (l *ownList) warnOfAllowedEntries(ctx context.Context) Warnings {
-	var groups []*apiv1.OwnListGroup
-	for _, part := range l.parts {
-		groups = append(groups, part.Groups...)
+// isAllowedAfter reports whether an allow exception from after a time may hide the list's single entry. Tokens do
+// not show which IP range or domain contains the entry, so any exception with a scope counts.
+func (l *ownList) isAllowedAfter(ctx context.Context, timeMs int64) bool {
+	keys := slices.Collect(keysInForce(l.parts[0].Groups))
+	for key, e := range readAllowExceptions(ctx, l.node) {
+		if e.Origin.GetAtMs() >= timeMs && (e.Scope != nil || slices.Contains(keys, key)) {
+			return true
+		}
 	}
-	allowed := readAllowExceptions(ctx, l.node)
-	maps.DeleteFunc(allowed, func(_ kindAndToken, e *apiv1.Override) bool { return e.ListedAtLeaf != 0 }) // a release yields to the list
-	return allowed.warningsFor(keysInForce(groups))
+	return false
 }
 
 // WarnOfAllowedFraud warns of allow exceptions for the parties of a payment that was just recorded as fraud.

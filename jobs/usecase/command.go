@@ -3,6 +3,7 @@ package usecase
 import (
 	"context"
 	"errors"
+	"slices"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
@@ -23,6 +24,11 @@ func (c *Command) Do(_ context.Context, params risk.Params, items []risk.Item, b
 	}
 	c.params, c.items, c.bodies = params, items, bodies
 	return receiptFor(items), nil
+}
+
+// Reports returns whether the command reports an identifier of a kind. The card that is added for an account does not count.
+func (c *Command) Reports(kind string) bool {
+	return slices.ContainsFunc(c.items, func(item risk.Item) bool { return item.Kind.String() == kind && !item.IsAddedCard })
 }
 
 // Sign returns the command with the author's signatures.

@@ -23,6 +23,15 @@ const MaxExceptionsToRead = 10_000
 // ExceptionReplacesAnother warns that the identifier has an exception already.
 const ExceptionReplacesAnother WarningKind = "exception_replaces_another"
 
+// DefaultExceptionEnd returns when an exception ends if the user names no end. An exception that stops payments
+// lasts as long as a node allows, less an hour for a clock that is ahead. Any other lasts for mildPeriod.
+func DefaultExceptionEnd(advice risk.Advice, mildPeriod time.Duration) time.Time {
+	if advice <= risk.Observe {
+		return wallclock.Now().Add(mildPeriod)
+	}
+	return wallclock.Now().Add(time.Duration(risk.RetentionMillis)*time.Millisecond - time.Hour)
+}
+
 // PutException sets the institution's own advice for one identifier.
 type PutException struct {
 	client.Exception
@@ -105,7 +114,7 @@ func isExceptionFor(exception *apiv1.Override, subject *apiv1.Subject) bool {
 	})
 }
 
-// Apply sets the exception, and returns the institution's exceptions. [client.WithPerson] names its author.
+// Apply sets the exception, and returns it as stored. [client.WithPerson] names its author.
 func (p *PutExceptionPlan) Apply(ctx context.Context, node exceptionNode) ([]*apiv1.Override, error) {
 	return node.PutOverride(ctx, p.Exception)
 }

@@ -25,7 +25,7 @@ type interimBlock struct {
 
 // source returns the name of the own list, by which a later run of the same report finds it.
 func (b *interimBlock) source(token []byte) string {
-	name := fmt.Sprintf("unconfirmed-%d-%.8x", b.item.Code, token)
+	name := fmt.Sprintf("%s%d-%.8x", listname.InterimPrefix, b.item.Code, token)
 	return listname.Source{Name: name, Kinds: []string{b.item.Kind.String()}}.String()
 }
 

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"time"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -15,6 +16,9 @@ import (
 	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/risk/listname"
 )
+
+// defaultOwnListLife is five years. It stays below the node's limit, even if the caller's clock is ahead.
+const defaultOwnListLife = 5 * 365 * 24 * time.Hour
 
 // OwnListResult is the import that the institution's nodes have taken.
 type OwnListResult struct {
@@ -36,6 +40,9 @@ func (p *ImportPlan) applyOnlyHere(ctx context.Context, importer *client.Importe
 	}
 	importer.To, importer.Own.To, importer.Standing = list, list.addEntries, list
 	importer.InFlight, importer.Cases = 1, true
+	if p.request.OnlyHere && !p.request.HasChosenExpiry { // an interim block ends with its report
+		importer.Template.Item.Expiry = wallclock.Now().Add(defaultOwnListLife).UnixMilli()
+	}
 	read, err := p.run(ctx, importer)
 	if err != nil {
 		return ImportResult{}, err
@@ -52,9 +59,6 @@ func (p *ImportPlan) applyOnlyHere(ctx context.Context, importer *client.Importe
 		return result, nil
 	}
 	result.HeldBack = p.holdBackOwnList(list, &read)
-	if p.request.NamedList == "" { // rules read a named list despite an exception
-		result.Warnings = append(result.Warnings, list.warnOfAllowedEntries(ctx)...)
-	}
 	isOlderFile := read.Kept > 0
 	mayReplace := result.HeldBack == nil || importer.Effects.KeptOnlyRefused && list.uncarriedEntries() == 0
 	head := &apiv1.OwnList{
@@ -64,6 +68,9 @@ func (p *ImportPlan) applyOnlyHere(ctx context.Context, importer *client.Importe
 	if head.Sync {
 		head.Entries += list.carryOver()
 		result.Lifted = read.Lifted
+	}
+	if err := list.keepAgeOfMoved(ctx, head.Advice); err != nil {
+		return ImportResult{Warnings: result.Warnings}, err
 	}
 	list.addDateGroups()
 	if head.Sync && p.request.Anyway && read.Read == 0 {

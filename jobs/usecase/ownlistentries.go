@@ -30,6 +30,7 @@ type ownList struct {
 	claimOf        map[risk.Token]int32      // of each token of the file; plainSpelling for a subject's second token
 	recordTokens   []risk.Token              // the first token of each record
 	currentTokens  map[risk.Token]risk.Token // by a subject's former token under the same key
+	movedTokens    map[risk.Token]risk.Token // likewise, but under any key
 	accountCards   map[risk.Token]risk.Token // the card with each account's number
 	victims        int
 	hasPlainTokens bool
@@ -70,7 +71,7 @@ func newOwnList(node *client.Client, source listname.Source, before []*apiv1.Own
 	return &ownList{
 		node: node, source: source, before: before, template: template, epochs: epochs, epoch: slices.Max(epochs),
 		claimOf: map[risk.Token]int32{}, compared: map[string]bool{}, exported: map[risk.Token]bool{},
-		currentTokens: map[risk.Token]risk.Token{}, accountCards: map[risk.Token]risk.Token{},
+		currentTokens: map[risk.Token]risk.Token{}, movedTokens: map[risk.Token]risk.Token{}, accountCards: map[risk.Token]risk.Token{},
 	}
 }
 
@@ -80,7 +81,12 @@ var _ client.StagingExporter = (*ownList)(nil)
 func (l *ownList) StagesReports() {}
 
 // ReplaceToken makes Export show an earlier entry under its subject's current token.
-func (l *ownList) ReplaceToken(former, current risk.Token) { l.currentTokens[former] = current }
+func (l *ownList) ReplaceToken(former, current risk.TokenLookup) {
+	l.movedTokens[former.Token] = current.Token
+	if former.Epoch == current.Epoch {
+		l.currentTokens[former.Token] = current.Token
+	}
+}
 
 // RecordAccountCard makes carryOver keep an account's card with it.
 func (l *ownList) RecordAccountCard(account, card risk.Token) { l.accountCards[account] = card }

@@ -21,11 +21,9 @@ func (p *ImportPlan) addSingleEntry(ctx context.Context, list *ownList, read *Im
 	head := &apiv1.OwnList{Source: source.String(), Advice: p.request.ownAdvice(), Epoch: list.epoch, Entries: 1}
 	result := ImportResult{Warnings: read.Warnings}
 	result.Read, result.Accepted = 1, 1
-	if p.request.NamedList == "" {
-		result.Warnings = append(result.Warnings, list.warnOfAllowedEntries(ctx)...)
-	}
 	isRetry := func(old *apiv1.OwnList) bool {
-		return old.Source == head.Source && isEquivalentEntry(old, head.Advice, group.ExpiresAtMs)
+		return old.Source == head.Source && isEquivalentEntry(old, head.Advice, group.ExpiresAtMs) &&
+			!list.isAllowedAfter(ctx, old.AtMs)
 	}
 	if i := slices.IndexFunc(list.before, isRetry); i >= 0 {
 		result.Accepted, result.Unchanged = 0, 1

@@ -55,7 +55,7 @@ type urgentImport struct {
 
 func (p *ImportPlan) runFileUrgently(ctx context.Context, importer *client.Importer, node *client.Client) (ImportResult, error) {
 	list := fmt.Appendln(nil, p.request.listName(), p.Template.Item.Code, p.Template.Item.Origin, p.Rows.Kinds(p.Template.Kind))
-	u := &urgentImport{node: node, name: fmt.Sprintf("unconfirmed-%.4x", sha256.Sum256(list))}
+	u := &urgentImport{node: node, name: fmt.Sprintf("%s%.4x", listname.InterimPrefix, sha256.Sum256(list))}
 	earlier, block := u.readBlocks(ctx), &interimBlock{node: node}
 	p.filterOwn = u.filter
 	if hasLeader(ctx, node) {

@@ -243,7 +243,7 @@ func (w *membershipWorld) compare(fromMemory map[check.TokenStatus]int) {
 		return slices.Compare(append(a.Token[:], byte(a.Kind), a.Scope.Length), append(b.Token[:], byte(b.Kind), b.Scope.Length))
 	})
 	statuses := make([]check.TokenStatus, len(asked))
-	_, err := w.checker.LookupTokens(asked, statuses)
+	_, err := w.checker.LookupTokens("", asked, statuses)
 	w.must(err)
 	reference := w.newChecker(sourceWithoutHints{Source(w.Store.Reader())}) // without a filter, it always reads the store
 	for i, lookup := range asked {
@@ -301,7 +301,7 @@ func TestListedTokensNeedNoReadAfterAnImportOrARestart(t *testing.T) {
 			for i, token := range tokens {
 				asked[i] = risk.TokenLookup{Kind: risk.KindPhone, Token: token}
 			}
-			if _, err := w.checker.LookupTokens(asked, got); err != nil || !slices.Equal(got, want) {
+			if _, err := w.checker.LookupTokens("", asked, got); err != nil || !slices.Equal(got, want) {
 				t.Errorf("%s: got %v, %v; want %v", when, got, err, want)
 			}
 		}

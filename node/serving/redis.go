@@ -234,6 +234,7 @@ func (r *Redis) lookupMembers(caller identity.Identity, lookups []memberLookup) 
 	}
 	scratch := r.checks.scratch.Get().(*checkScratch)
 	defer r.checks.scratch.Put(scratch)
+	scratch.query.Institution, scratch.query.Foreign = caller.Institution, nil // for isListed
 	keys, firstToken := r.checks.keys.Current(), 0
 	scratch.tokens = scratch.tokens[:0]
 	for i := range lookups {
@@ -242,7 +243,7 @@ func (r *Redis) lookupMembers(caller identity.Identity, lookups []memberLookup) 
 		lookup.end = len(scratch.tokens)
 	}
 	scratch.tokenStates = slices.Grow(scratch.tokenStates[:0], len(scratch.tokens))[:len(scratch.tokens)]
-	stale, err := r.checks.checker.LookupTokens(scratch.tokens, scratch.tokenStates)
+	stale, err := r.checks.checker.LookupTokens(caller.Institution, scratch.tokens, scratch.tokenStates)
 	// If the way of computing tokens has changed meanwhile, ScopesVersion differs and scratch.tokens
 	// may be incomplete; see Service.answer.
 	isCurrent := err == nil && r.checks.keys.Err() == nil && r.checks.keys.Current().ScopesVersion == keys.ScopesVersion
@@ -261,7 +262,7 @@ func (r *Redis) lookupMembers(caller identity.Identity, lookups []memberLookup) 
 		firstToken = lookup.end
 		switch {
 		case lookup.err != nil && !hasTokens:
-		case lookup.err != nil || !isCurrent || state == check.Undetermined:
+		case lookup.err != nil || !isCurrent || state == check.Undetermined || state == check.Excepted:
 			lookup.listed, lookup.err = r.isListed(scratch, lookup.kind, lookup.value)
 		case state == check.Listed:
 			lookup.listed = true

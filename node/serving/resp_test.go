@@ -3,8 +3,10 @@ package serving
 import (
 	"bufio"
 	"bytes"
+	"crypto/rand"
 	"fmt"
 	"io"
+	"math"
 	"net"
 	"slices"
 	"strings"
@@ -174,21 +176,35 @@ func FuzzCommand(f *testing.F) {
 }
 
 func BenchmarkPipeline(b *testing.B) {
+	for _, entries := range []int{0, 1_000_000} {
+		b.Run(fmt.Sprint("own entries=", entries), func(b *testing.B) { benchmarkPipeline(b, entries) })
+	}
+}
+
+func benchmarkPipeline(b *testing.B, ownEntries int) {
 	// Members is the size of the cache of listed tokens.
 	f := newFixture(b, func(_ *Config, checks *check.Config) { checks.Now, checks.Members = time.Now, ListedTokenCacheSize })
 	if err := f.checker.Rebuild(b.Context()); err != nil { // without the filter, each lookup reads the store
 		b.Fatal(err)
 	}
 	f.checker.MarkViewComplete(time.Now())
+	if ownEntries > 0 {
+		list := check.ExceptionChange{Tokens: make([]risk.Token, ownEntries)}
+		list.Kind, list.Advice, list.Expires = risk.KindDevice, risk.Deny, math.MaxInt64
+		for i := range list.Tokens {
+			_, _ = rand.Read(list.Tokens[i][:])
+		}
+		f.checker.SetOwnLists([]check.ExceptionChange{list})
+	}
 	server, c := f.redis(), &respConn{}
 	const depth = 128
-	var pipeline []byte
-	for i := range depth {
-		pipeline = append(pipeline, encodeCommand("SISMEMBER", "risk:device", fmt.Sprintf("key:%012d", i))...)
+	pipelines := make([][]byte, 1024) // enough values to miss the processor's cache
+	for i := range depth * len(pipelines) {
+		pipelines[i/depth] = append(pipelines[i/depth], encodeCommand("SISMEMBER", "risk:device", fmt.Sprintf("key:%012d", i))...)
 	}
 	b.ReportAllocs()
-	for b.Loop() {
-		c.data, c.unansweredOffset, c.out = pipeline, 0, c.out[:0]
+	for i := 0; b.Loop(); i++ {
+		c.data, c.unansweredOffset, c.out = pipelines[i%len(pipelines)], 0, c.out[:0]
 		if err := c.answer(server); err != nil {
 			b.Fatal(err)
 		}

@@ -9,7 +9,7 @@ type Exception struct {
 	Leaf   uint64 // the last ledger index at that time; zero if unknown
 }
 
-// IsAllowlist reports whether the exception hides even later evidence. An allow exception with a leaf does not: it
+// IsAllowlist reports whether the exception hides even later reports. An allow exception with a leaf does not: it
 // releases a false positive.
 func (e Exception) IsAllowlist() bool { return e.Advice == risk.Allow && e.Leaf == 0 }
 
@@ -17,20 +17,23 @@ func (e Exception) IsAllowlist() bool { return e.Advice == risk.Allow && e.Leaf 
 // then only adds its own duty. leaf and reportedAt refer to the listing's first report, so a renewal is not new.
 func (e Exception) YieldsToListing(leaf uint64, reportedAt int64) bool {
 	if e.Leaf == 0 {
-		return e.YieldsToEntry(reportedAt)
+		return !e.IsAllowlist() && e.isOlderThan(reportedAt)
 	}
 	return leaf > e.Leaf
 }
 
-// YieldsToEntry is like [Exception.YieldsToListing], for an entry of an own list.
-func (e Exception) YieldsToEntry(importedAt int64) bool {
-	return !e.IsAllowlist() && e.Since != 0 && importedAt > e.Since
+// YieldsToEntry is like [Exception.YieldsToListing], for an entry of an own list. Even an allowlist yields to a
+// later block, which is an entry that is stricter than observe.
+func (e Exception) YieldsToEntry(advice risk.Advice, importedAt int64) bool {
+	return (!e.IsAllowlist() || advice > risk.Observe) && e.isOlderThan(importedAt)
 }
+
+func (e Exception) isOlderThan(at int64) bool { return e.Since != 0 && at > e.Since }
 
 // YieldsToAdvice is like [Exception.YieldsToListing], for the advice that an import stored at changedAt. The listing
 // at leaf may be older than the exception.
-func (e Exception) YieldsToAdvice(leaf uint64, changedAt int64) bool {
-	return e.YieldsToListing(leaf, changedAt) || e.YieldsToEntry(changedAt)
+func (e Exception) YieldsToAdvice(advice risk.Advice, leaf uint64, changedAt int64) bool {
+	return e.YieldsToListing(leaf, changedAt) || e.YieldsToEntry(advice, changedAt)
 }
 
 // ReplacedToken returns the token under which a node notes the import's advice that a manual exception has replaced.

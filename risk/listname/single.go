@@ -19,5 +19,8 @@ func SingleName(namedList string, token []byte) string {
 	return name
 }
 
+// InterimPrefix starts the name of an interim block, which stands in for a report that the network has not confirmed.
+const InterimPrefix = "unconfirmed-"
+
 // IsSingle reports whether a source is that of a single entry.
 func IsSingle(source string) bool { return singlePattern.MatchString(Parse(source).Name) }

@@ -109,7 +109,16 @@ func (s *Service) reportCommand(ctx context.Context, request *apiv1.DeskReportRe
 	if _, isRejected := errors.AsType[usecase.RejectError](err); isRejected && s.acceptsAsExact(ctx, job) {
 		return nil, problem.Errorf("subjects: %w; instead of that flag, a program sends \"exact\": true", err)
 	}
-	return command, asNodeError(err)
+	if err != nil {
+		return nil, asNodeError(err)
+	}
+	r.LeftOut = nil
+	for _, subject := range r.Subjects {
+		if !command.Reports(subject.Kind) {
+			r.LeftOut = append(r.LeftOut, subject.Kind)
+		}
+	}
+	return command, nil
 }
 
 func (s *Service) acceptsAsExact(ctx context.Context, job usecase.Import) bool {

@@ -161,7 +161,7 @@ func (s *Service) describe(ctx context.Context, r *record) (*apiv1.DeskReport, e
 	if r.Report.isPending() {
 		return &apiv1.DeskReport{Outcome: "pending"}, nil
 	}
-	report := &apiv1.DeskReport{Outcome: r.Report.Outcome, Listing: r.Report.Listing, Size: r.Report.Size, State: "deleted"}
+	report := &apiv1.DeskReport{Outcome: r.Report.Outcome, Listing: r.Report.Listing, Size: r.Report.Size, State: "deleted", LeftOut: r.LeftOut}
 	if r.Lift != nil {
 		report.Size = max(report.Size, r.Lift.Size)
 	}

@@ -23,6 +23,7 @@ type record struct {
 	Digest      string           `json:"digest"` // of the request without its identifiers
 	Subjects    []*apiv1.Subject `json:"subjects"`
 	ExpiresAtMs int64            `json:"expires_at_ms"`
+	LeftOut     []string         `json:"left_out,omitempty"` // kinds of the subjects that had been cleared
 	Report      *command         `json:"report"`
 	Lift        *command         `json:"lift,omitempty"`
 

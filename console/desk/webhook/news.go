@@ -48,7 +48,6 @@ var urgentKinds = map[string]struct {
 	"complaint_late":   {alwaysWithDeadline, i18n.Textf("{webhook}A response to a complaint is overdue")},
 	"complaint_waits":  {whenDueSoon, i18n.Textf("{webhook}A complaint needs your response")},
 	"escrow_decide":    {whenDueSoon, i18n.Textf("{webhook}Funds in escrow need a decision")},
-	"escrow_expiring":  {whenDueSoon, i18n.Textf("{webhook}An escrow expires soon")},
 }
 
 // OfEntry returns the item of an entry that nobody has taken, if it is urgent.

@@ -130,6 +130,12 @@ var entryKinds = []entryKind{
 		button:   viewButton, defaultDeadline: twelveHours, showsEntriesSeparately: true,
 	},
 	{
+		name: "hold_expired", topic: holdTopic,
+		singular: web.Phrase("A hold on your merchant's funds has expired"),
+		plural:   web.Phrase("%d holds on your merchants' funds have expired"),
+		button:   viewButton, defaultDeadline: twelveHours,
+	},
+	{
 		name: "holds_doubted", topic: holdTopic,
 		singular: web.Phrase("A merchant was cleared: review your holds"),
 		plural:   web.Phrase("%d merchants were cleared: review your holds"),
@@ -185,8 +191,8 @@ var entryKinds = []entryKind{
 	},
 	{
 		name: "escrow_expiring", topic: escrowTopic,
-		singular: web.Phrase("An escrow expires soon, along with its listings"),
-		plural:   web.Phrase("%d escrows expire soon, along with their listings"),
+		singular: web.Phrase("The listings behind an escrow expire soon"),
+		plural:   web.Phrase("The listings behind %d escrows expire soon"),
 		button:   viewButton, defaultDeadline: twelveHours,
 	},
 	{
@@ -436,6 +442,18 @@ var entryKinds = []entryKind{
 		button:   viewButton, defaultDeadline: oneMinute, showsEntriesSeparately: true,
 	},
 	{
+		name: "allowed_reported", topic: customerTopic,
+		singular: web.Phrase("A subject that you allow has a new report"),
+		plural:   web.Phrase("Subjects that you allow have %d new reports"),
+		button:   viewButton, defaultDeadline: threeHours,
+	},
+	{
+		name: "inbox_full", topic: otherTopic,
+		singular: web.Phrase("The inbox was full, and some entries were dropped"),
+		plural:   web.Phrase("The inbox was full, and some entries were dropped"),
+		button:   viewButton, defaultDeadline: twelveHours,
+	},
+	{
 		name: "exceptions_unneeded", topic: customerTopic,
 		singular: web.Phrase("Some of your exceptions are no longer needed"),
 		plural:   web.Phrase("Some of your exceptions are no longer needed"),
@@ -593,6 +611,7 @@ var partnerEntryTitles = []web.Field{
 	{Name: "hold_allowed", Label: "Hold approved: hold the funds, then confirm"},
 	{Name: "hold_longer", Label: "Police or court request to extend a hold: decision needed"},
 	{Name: "hold_withdrawn", Label: "Hold request withdrawn: release the funds"},
+	{Name: "hold_expired", Label: "A hold on your merchant's funds has expired"},
 	{Name: "hold_answered", Label: "Your hold request got a response"},
 	{Name: "hold_lapsed", Label: "Your hold request got no response"},
 	{Name: "hold_ended", Label: "A hold that you requested has ended"},

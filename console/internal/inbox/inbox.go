@@ -253,7 +253,7 @@ func entryURL(e *apiv1.InboxEntry) string {
 		return "own-rules"
 	case e.What == "member_takes_back", e.What == "member_errors":
 		return web.URL("listings", url.Values{"view": {"uploads"}, "reporter": {e.Reporter}})
-	case e.What == "exceptions_unneeded", e.Ending.GetControl() == "exceptions":
+	case e.What == "exceptions_unneeded", e.What == "allowed_reported", e.Ending.GetControl() == "exceptions":
 		return "exceptions"
 	case e.Partner != "":
 		return partnerLink(e)

@@ -15,7 +15,6 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console/internal/web"
-	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/jobs/usecase"
 	"github.com/risknet/risknet/risk"
 )
@@ -204,12 +203,7 @@ func exceptionForm(l web.Locale) []web.Field {
 		{Name: "kind", Label: "Kind", Options: l.KindOptions()[1:], Value: risk.KindMerchant.String()},
 		{Name: "value", Label: "Identifier"},
 		{Name: "advice", Label: "Advice at your own nodes", Terms: web.AdviceNames()},
-		{
-			Name:  "until",
-			Label: "Valid through",
-			Type:  "date",
-			Value: wallclock.Now().Add(defaultListingPeriod).Format(time.DateOnly),
-		},
+		{Name: "until", Label: "Valid through (default: 30 days for allow and observe, otherwise 180)", Type: "date"},
 		{Name: "comment", Label: "Reason (shown in the decision)"},
 	}
 }
@@ -221,7 +215,10 @@ func (h *Handlers) readException(pc *web.Page) (_ *usecase.PutExceptionPlan, err
 	var errs [3]error
 	request.Kind, errs[0] = risk.ParseKind(pc.PostForm.Get("kind"))
 	request.Advice, errs[1] = risk.ParseAdvice(pc.PostForm.Get("advice"))
-	request.Until, errs[2] = web.EndOfDay(pc.PostForm.Get("until"))
+	request.Until = usecase.DefaultExceptionEnd(request.Advice, defaultListingPeriod)
+	if lastDay := pc.PostForm.Get("until"); lastDay != "" {
+		request.Until, errs[2] = web.EndOfDay(lastDay)
+	}
 	if err := errors.Join(errs[:]...); err != nil {
 		return nil, err
 	}

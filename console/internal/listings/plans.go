@@ -1,7 +1,9 @@
 package listings
 
 import (
+	"cmp"
 	"slices"
+	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/console/internal/web"
@@ -14,7 +16,7 @@ func (h *Handlers) planException(pc *web.Page) (*web.Plan, error) {
 	}
 	plan := &web.Plan{Subject: exception.Subject, Fields: []string{"kind", "advice", "until"}, Notes: []string{"comment"}}
 	plan.Add(pc.Translate("Advice at your own nodes"), pc.TermLabel(exception.Advice.String()))
-	plan.Add(pc.Translate("Valid through"), pc.PostForm.Get("until"))
+	plan.Add(pc.Translate("Valid through"), cmp.Or(pc.PostForm.Get("until"), exception.Until.Format(time.DateOnly)))
 	plan.Add(pc.Translate("Why"), exception.Comment)
 	plan.Lines = []string{pc.Translate("With an exception, your own nodes give the advice you choose for this identifier, whether or not it is listed. Other institutions cannot see the exception.")}
 	plan.Lines = append(plan.Lines, pc.WarningLines(exception.Warnings)...)

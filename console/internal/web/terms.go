@@ -174,6 +174,8 @@ var inboxWordsInChinese = map[string]string{
 	"own_control_ending":          "自有名单或例外即将到期",
 	"own_control_ended":           "自有名单或例外已到期",
 	"exceptions_unneeded":         "本机构的部分例外已无必要",
+	"allowed_reported":            "例外放行的主体有新的报送",
+	"inbox_full":                  "待办已满，部分事项被丢弃",
 	"rules_changed":               "规则已变更",
 	"rules_braked":                "新规则已退回上一版",
 	"own_rules_braked":            "自有规则已退回上一版",

@@ -180,7 +180,7 @@ func TestExceptionsFileIsCompacted(t *testing.T) {
 func TestImportKeepsManualExceptions(t *testing.T) {
 	node := newTestNode(t)
 	manual := node.addException(risk.KindPhone, "+8613800138000", risk.Allow)
-	imported := &apiv1.Override{Kind: "phone", Tokens: manual.Tokens, Advice: "deny", Comment: "c", ExpiresAtMs: manual.ExpiresAtMs, Reporter: risk.ID{9}.String()}
+	imported := &apiv1.Override{Kind: "phone", Tokens: manual.Tokens, Advice: "observe", Comment: "c", ExpiresAtMs: manual.ExpiresAtMs, Reporter: risk.ID{9}.String()}
 	batch := &apiv1.OverrideBatch{Overrides: []*apiv1.Override{imported}}
 	for name, call := range map[string]func(context.Context, *apiv1.OverrideBatch) (*apiv1.OverrideBatchResponse, error){
 		"put": node.PutOverrides, "remove": node.RemoveOverrides} {

@@ -2,6 +2,7 @@ package exceptions
 
 import (
 	"cmp"
+	"slices"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
@@ -40,7 +41,9 @@ func keepUntil(e *check.Exception) int64 {
 
 // setStart records which evidence a manual exception replaces. A renewal keeps the earlier exception's start, so that
 // it hides nothing that has arrived since. A release names its own leaf, and starts afresh with a new one.
+// An allowlist always starts afresh.
 func (k *Keeper) setStart(e *check.Exception, tokens []*apiv1.AskedListing, set *check.Exceptions, now int64) {
+	e.Since = now
 	if e.Advice == risk.Allow && e.Leaf == 0 {
 		return
 	}
@@ -48,13 +51,14 @@ func (k *Keeper) setStart(e *check.Exception, tokens []*apiv1.AskedListing, set 
 	isRenewal := old.Advice == risk.Allow && old.Leaf == e.Leaf
 	if e.Advice != risk.Allow {
 		isRenewal = old.Advice != risk.Allow
-		e.Leaf = max(1, k.checker.Load().Head.Size) - 1
+		e.Leaf = k.lastLeaf()
 	}
-	e.Since = now
 	if ok && isRenewal && old.Since != 0 {
 		e.Since, e.Leaf = old.Since, old.Leaf
 	}
 }
+
+func (k *Keeper) lastLeaf() uint64 { return max(1, k.checker.Load().Head.Size) - 1 }
 
 // isSecond reports whether an imported exception is stored beside a manual exception. Both are kept, because either
 // may end first.
@@ -63,7 +67,11 @@ func (k *Keeper) isSecond(e *check.Exception, tokens []*apiv1.AskedListing, set 
 		return false
 	}
 	if manual, ok := findManual(set, e, tokens, now); ok {
-		isNewAdvice := manual.YieldsToEntry(e.Changed) && !repeatsReplacedAdvice(e, tokens, set, now)
+		isNewAdvice := manual.YieldsToEntry(e.Advice, e.Changed) && !repeatsReplacedAdvice(e, tokens, set, now)
+		if manual.IsAllowlist() && !hasNotes(e.Kind, tokens, set) { // the advice may be what the exception has replaced
+			isLater := func(l risk.Listing) bool { return l.ReportedAt > manual.Since }
+			return isNewAdvice && slices.ContainsFunc(k.readOwnListings(e, tokens).all, isLater)
+		}
 		return isNewAdvice || manual.YieldsToListing(e.Leaf, e.Changed)
 	}
 	for _, t := range tokens { // a renewal stays there after the manual exception has ended

@@ -71,6 +71,11 @@ func TestOnlyNewAdviceIsStoredBesideAnException(t *testing.T) {
 		"deny put deny":            0,
 		"deny put put step_up":     0,
 		"put deny remove put deny": 0,
+		"allow deny":               risk.Deny,
+		"step_up allow deny":       risk.Deny,
+		"allow observe":            0,
+		"deny allow deny":          0,
+		"deny allow allow deny":    0,
 	} {
 		node := newTestNode(t)
 		node.checker.ApplyBatch(check.Batch{Version: 1, Head: risk.Head{Size: 8}, Protocol: risk.FirstProtocolWithDuties})
@@ -87,6 +92,8 @@ func TestOnlyNewAdviceIsStoredBesideAnException(t *testing.T) {
 				continue
 			case "put":
 				o.Advice = "delay_settlement"
+			case "allow":
+				o.Advice = step
 			default:
 				o.Advice, o.Reporter, o.ListedAtLeaf, o.Tokens = step, risk.ID{9}.String(), 5, tokens[:1]
 			}
@@ -102,5 +109,15 @@ func TestOnlyNewAdviceIsStoredBesideAnException(t *testing.T) {
 		if got != want {
 			t.Errorf("%s: got %s beside the exception, want %s", steps, got, want)
 		}
+	}
+}
+
+func TestPutReturnsOnlyItsException(t *testing.T) {
+	node := newTestNode(t)
+	node.addException(risk.KindPhone, "+8613800138000", risk.Deny)
+	added := node.addException(risk.KindPhone, "+8613800138001", risk.Allow)
+	response, err := node.PutOverride(t.Context(), added)
+	if got := response.GetOverrides(); err != nil || len(got) != 1 || got[0].Advice != "allow" || got[0].Origin == nil {
+		t.Errorf("got %v, %v", got, err)
 	}
 }

@@ -32,11 +32,17 @@ const (
 	maxOverridesListed = 10_000
 )
 
+// PutOverride returns the exception that the identifier has afterward.
 func (k *Keeper) PutOverride(ctx context.Context, override *apiv1.Override) (*apiv1.OverridesResponse, error) {
 	if _, err := k.put(ctx, []*apiv1.Override{override}); err != nil {
 		return nil, err
 	}
-	return k.ListOverrides(ctx, nil)
+	response := &apiv1.OverridesResponse{}
+	kind, _ := risk.ParseKind(override.Kind) // checked by put
+	if e := k.currentSet().Lookup(tokenKey(kind, override.Tokens[0])); e != nil && e.Advice != 0 {
+		response.Overrides = append(response.Overrides, toOverride(e, override.Tokens...))
+	}
+	return response, nil
 }
 
 func (k *Keeper) PutOverrides(ctx context.Context, batch *apiv1.OverrideBatch) (*apiv1.OverrideBatchResponse, error) {
@@ -93,7 +99,7 @@ func (k *Keeper) put(ctx context.Context, overrides []*apiv1.Override) (*apiv1.O
 		e.Keep = keepUntil(&e)
 		for _, t := range override.Tokens {
 			changes.addToken(e, t)
-			if e.Since != 0 { // it yields to later evidence
+			if !e.HasListing() {
 				k.keepNewerAdvice(&e, t, set, now, changes)
 				k.noteBaseline(&e, t, set, changes)
 				noteReplacedAdvice(&e, t, set, now, changes)
@@ -354,22 +360,25 @@ func (k *Keeper) overridesInForce(withListing bool) func(func(*apiv1.Override) b
 	})
 	return func(yield func(*apiv1.Override) bool) {
 		for _, exception := range matching {
-			origin := originOf(exception)
 			for _, token := range tokens[exception] {
-				override := &apiv1.Override{Kind: exception.Kind.String(), Advice: exception.Advice.String(), ExpiresAtMs: exception.Expires, Comment: exception.Comment,
-					Tokens: []*apiv1.AskedListing{{Epoch: uint32(exception.Epoch), Token: token[:]}}, Origin: origin}
-				if exception.Scope != (risk.Scope{}) {
-					override.Scope = wire.Scope(exception.Scope)
-				}
-				if withListing {
-					override.Reporter, override.ListedAtLeaf = exception.Reporter.String(), exception.Leaf
-				} else if exception.Advice == risk.Allow {
-					override.ListedAtLeaf = exception.Leaf // so that an extended release remains one
-				}
-				if !yield(override) {
+				if !yield(toOverride(exception, &apiv1.AskedListing{Epoch: uint32(exception.Epoch), Token: token[:]})) {
 					return
 				}
 			}
 		}
 	}
+}
+
+func toOverride(e *check.Exception, tokens ...*apiv1.AskedListing) *apiv1.Override {
+	override := &apiv1.Override{Kind: e.Kind.String(), Advice: e.Advice.String(), ExpiresAtMs: e.Expires, Comment: e.Comment,
+		Tokens: tokens, Origin: originOf(e)}
+	if e.Scope != (risk.Scope{}) {
+		override.Scope = wire.Scope(e.Scope)
+	}
+	if e.HasListing() {
+		override.Reporter, override.ListedAtLeaf = e.Reporter.String(), e.Leaf
+	} else if e.Advice == risk.Allow {
+		override.ListedAtLeaf = e.Leaf // so that an extended release remains one
+	}
+	return override
 }

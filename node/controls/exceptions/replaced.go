@@ -1,6 +1,9 @@
 package exceptions
 
 import (
+	"cmp"
+	"slices"
+
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/risk"
@@ -17,15 +20,17 @@ func (c *changeList) addNote(e *check.Exception, epoch uint32, token risk.Token,
 }
 
 // noteBaseline records the listings that the manual exception e replaces. A renewal keeps the earlier baseline.
+// An allowlist has no leaf, and only the inbox reads its baseline.
 func (k *Keeper) noteBaseline(e *check.Exception, t *apiv1.AskedListing, set *check.Exceptions, changes *changeList) {
 	token := duty.BaselineToken(risk.Token(t.Token))
-	if old := set.Lookup(check.Key{Kind: e.Kind, Token: token}); old != nil && old.Leaf == e.Leaf {
+	if old := set.Lookup(check.Key{Kind: e.Kind, Token: token}); old != nil && e.Leaf != 0 && old.Leaf == e.Leaf {
 		changes.addNote(e, t.Epoch, token, e.Leaf, old.Comment)
 		return
 	}
+	leaf := cmp.Or(e.Leaf, k.lastLeaf())
 	listings, _ := readListings(k.state, tokenKey(e.Kind, t)) // without a baseline, every revision counts as new
-	if baseline := duty.NewBaseline(listings, e.Leaf); baseline != "" {
-		changes.addNote(e, t.Epoch, token, e.Leaf, string(baseline))
+	if baseline := duty.NewBaseline(listings, leaf); baseline != "" {
+		changes.addNote(e, t.Epoch, token, leaf, string(baseline))
 	}
 }
 
@@ -49,8 +54,17 @@ func noteReplacedAdvice(e *check.Exception, t *apiv1.AskedListing, set *check.Ex
 	}
 }
 
+// hasNotes reports whether the advice that a manual exception has replaced is known. An allow exception that an
+// earlier release has stored has neither a start nor notes.
+func hasNotes(kind risk.Kind, tokens []*apiv1.AskedListing, set *check.Exceptions) bool {
+	return slices.ContainsFunc(tokens, func(t *apiv1.AskedListing) bool {
+		e := set.Lookup(tokenKey(kind, t))
+		return e != nil && e.Since != 0
+	})
+}
+
 func yieldsTo(manual, imported *check.Exception) bool {
-	return duty.Exception{Advice: manual.Advice, Since: manual.Since, Leaf: manual.Leaf}.YieldsToAdvice(imported.Leaf, imported.Changed)
+	return duty.Exception{Advice: manual.Advice, Since: manual.Since, Leaf: manual.Leaf}.YieldsToAdvice(imported.Advice, imported.Leaf, imported.Changed)
 }
 
 // repeatsReplacedAdvice reports whether an import adds no duty to the advice that was replaced for the same listing.

@@ -22,6 +22,7 @@ import (
 	"github.com/risknet/risknet/node/base/shared"
 	"github.com/risknet/risknet/node/base/wire"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/listname"
 )
 
 const (
@@ -81,7 +82,8 @@ func (k *Keeper) read() stored {
 			s.lists, s.ends[id] = append(s.lists, list), r.EndsAt
 		}
 	}
-	s.lists = slices.DeleteFunc(s.lists, func(l *apiv1.OwnList) bool { return len(s.parts[l.Id]) != int(l.Parts) })
+	// There can be more parts if two nodes have taken the same import, and one has taken over more entries.
+	s.lists = slices.DeleteFunc(s.lists, func(l *apiv1.OwnList) bool { return len(s.parts[l.Id]) < int(l.Parts) })
 	slices.SortFunc(s.lists, func(a, b *apiv1.OwnList) int { return cmp.Or(cmp.Compare(a.AtMs, b.AtMs), cmp.Compare(a.Id, b.Id)) })
 	return s
 }
@@ -143,10 +145,14 @@ func decodePart(list *apiv1.OwnList, value []byte) (entries []check.ExceptionCha
 	if err = cmp.Or(err, part.UnmarshalVT(value)); err != nil {
 		return nil, err
 	}
+	var addedAloneAt int64
+	if listname.IsSingle(list.Source) {
+		addedAloneAt = list.AtMs
+	}
 	for _, group := range part.Groups {
 		e := check.ExceptionChange{}
 		e.Advice, e.Scope, e.Expires, e.Comment = advice, wire.ScopeOf(group.Scope), group.ExpiresAtMs, list.Id
-		e.Since = cmp.Or(group.SinceMs, list.AtMs)
+		e.Since, e.Changed = cmp.Or(group.SinceMs, list.AtMs), addedAloneAt
 		if e.Kind, err = risk.ParseKind(group.Kind); err != nil {
 			return nil, err
 		}

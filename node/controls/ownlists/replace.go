@@ -13,11 +13,11 @@ import (
 	"github.com/risknet/risknet/risk/listname"
 )
 
-// replacedBy returns the imports whose entries a new import replaces.
+// replacedBy returns the imports whose entries a sync replaces.
 func (s stored) replacedBy(list *apiv1.OwnList) []*apiv1.OwnList {
 	source := listname.Parse(list.Source)
 	return slices.DeleteFunc(s.unreplaced(), func(old *apiv1.OwnList) bool {
-		return !list.Sync || nameOf(old) != nameOf(list) || !source.Overlaps(listname.Parse(old.Source))
+		return nameOf(old) != nameOf(list) || !source.Overlaps(listname.Parse(old.Source))
 	})
 }
 
@@ -32,12 +32,19 @@ func (s stored) findUnrestorable(list *apiv1.OwnList, now int64, isOpen func(epo
 	return ""
 }
 
-// recordsFor keeps the imports that a sync replaces, for an undo. It removes those that these had replaced.
+// recordsFor keeps the imports that u replaces, for an undo. It removes those that these had replaced.
 func (s stored) recordsFor(u *upload, deletionTime int64) (records []shared.Record, err error) {
 	list := u.list
 	source := listname.Parse(list.Source)
+	var replaced []*apiv1.OwnList
+	if list.Sync {
+		replaced = s.replacedBy(list)
+	} else if replaced, err = s.absorbRepeated(u, deletionTime); err != nil {
+		return nil, err
+	}
+	list.Parts = uint32(len(u.parts))
 	endsAt := list.ExpiresAtMs + endings.Linger.Milliseconds()
-	for _, old := range s.replacedBy(list) {
+	for _, old := range replaced {
 		if !s.isNeeded(old, deletionTime) {
 			continue // removalsOfEnded deletes it, and an undo has nothing to restore
 		}

@@ -94,15 +94,9 @@ func (u *upload) add(part *apiv1.OwnListPart, view *check.View, now int64) error
 	}
 	if advice, _ := adviceOf(u.list); advice != 0 {
 		markRenewals(part, advice, view, now)
-		if value, err = part.MarshalVT(); err != nil {
-			return env.InternalError(err)
-		}
 	}
-	for _, group := range part.Groups {
-		u.list.ExpiresAtMs = max(u.list.ExpiresAtMs, group.ExpiresAtMs)
-	}
-	if len(part.Groups) > 0 {
-		u.parts, u.bytes = append(u.parts, string(value)), u.bytes+len(value)+tokenBytes
+	if err := u.store(part); err != nil {
+		return err
 	}
 	switch {
 	case u.list.Advice == risk.Allow.String() || len(u.list.Source) > risk.MaxNameBytes:
@@ -111,6 +105,21 @@ func (u *upload) add(part *apiv1.OwnListPart, view *check.View, now int64) error
 		return rpcerror.Errorf(problem.Invalid, "expires: the expiry time is more than five years away; no listing may last that long")
 	case u.bytes > maxBytes:
 		return errFull
+	}
+	return nil
+}
+
+// store appends a valid part, unless it is empty.
+func (u *upload) store(part *apiv1.OwnListPart) error {
+	value, err := part.MarshalVT()
+	if err != nil {
+		return env.InternalError(err)
+	}
+	for _, group := range part.Groups {
+		u.list.ExpiresAtMs = max(u.list.ExpiresAtMs, group.ExpiresAtMs)
+	}
+	if len(part.Groups) > 0 {
+		u.parts, u.bytes = append(u.parts, string(value)), u.bytes+len(value)+tokenBytes
 	}
 	return nil
 }
@@ -131,7 +140,7 @@ func (k *Keeper) ImportOwnList(stream grpc.ClientStreamingServer[apiv1.OwnListPa
 	}
 	list := u.list
 	list.Id, list.AtMs = k.read().chooseID(list.Id), now
-	list.By, list.Parts = k.Caller(ctx).Name, uint32(len(u.parts))
+	list.By = k.Caller(ctx).Name
 	if isNamed(list) && listname.InSource(list.Source) != nameOf(list) {
 		return rpcerror.Errorf(problem.Invalid, "source: must start with the list name, %s", list.Advice)
 	}

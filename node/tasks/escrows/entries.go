@@ -35,7 +35,7 @@ func (s *Service) updateEntries() error {
 			s.setTask("escrow-expiring-", v, escrow.ExpiresSoon(v, now), &apiv1.InboxEntry{What: "escrow_expiring", Count: v.KeptOrders, DueMs: v.ExpiresAtMs}),
 			s.setTask("escrow-due-", v, v.ToDoOrders > 0, &apiv1.InboxEntry{What: "escrow_due", Count: v.ToDoOrders}),
 			s.setTask("escrow-key-", v, v.NeedsMerchant, &apiv1.InboxEntry{What: "escrow_needs_merchant"}),
-			s.setTask("escrow-suspended-", v, v.State == escrow.Suspended, &apiv1.InboxEntry{What: "escrow_suspended", DueMs: v.SuspendedUntilMs}),
+			s.setTask("escrow-suspended-", v, v.SuspendedUntilMs != 0, &apiv1.InboxEntry{What: "escrow_suspended", DueMs: v.SuspendedUntilMs}),
 			s.addEndedEntry(v, now))
 	}
 	return errors.Join(errs...)

@@ -223,8 +223,8 @@ func TestInboxWarnsBeforeTheListingsExpire(t *testing.T) {
 	if due := n.box.Get("escrow-expiring-" + n.id).DueMs; due != n.expiries[1] {
 		t.Errorf("the entry is due at %d; want %d", due, n.expiries[1])
 	}
-	n.advanceAndExpect(4*day, "suspended 2000 escrow_decide escrow_suspended")
-	n.advanceAndExpect(3*day, "ended 2000 escrow_due escrow_ended")
+	n.advanceAndExpect(4*day, "suspended 2000 escrow_decide")
+	n.advanceAndExpect(3*day, "suspended 2000 escrow_decide")
 }
 
 func TestDecisionIsAllowedThreeDaysBeforeItIsDue(t *testing.T) {
@@ -237,11 +237,11 @@ func TestDecisionIsAllowedThreeDaysBeforeItIsDue(t *testing.T) {
 	n.advanceAndExpect(day, "running 2000 escrow_decide")
 	_, err = n.ChangeEscrow(t.Context(), decision)
 	n.must(err)
-	n.advanceAndExpect(10*day, "suspended 2000 escrow_decide escrow_due escrow_suspended")
+	n.advanceAndExpect(10*day, "suspended 2000 escrow_decide escrow_due")
 	n.clock = n.clock.Add(escrow.MaxSuspension)
 	n.must(n.tick())
 	n.must(n.changeOrders(escrow.Returned, "", "T-1"))
-	n.must(n.changeOrders(escrow.PaidOut, "", "T-2"))
+	n.wantError(n.changeOrders(escrow.PaidOut, "", "T-2"), "still kept")
 }
 
 // An institution watches its own merchants. If one of them is blacklisted, the inbox gets a

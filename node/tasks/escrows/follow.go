@@ -89,9 +89,12 @@ func (s *Service) eventFromListings(state *escrow.State) (*escrow.Event, error) 
 		return nil, nil
 	case listings.RequireImmediateEnd(state.Start.AtMs):
 		event.What, event.Reference = escrow.End, listings.EndReason(state.Start.AtMs)
+	case !state.HasExpiredListings && listings.HaveMerelyExpired(state.Start.AtMs):
+		// This is stored, because nodes delete expired listings in the end.
+		event.What, event.Reference, event.UntilMs = escrow.Suspend, escrow.ListingExpired, listings.Now+escrow.MaxSuspension.Milliseconds()
 	case !isSuspended:
 		event.What, event.UntilMs = escrow.Suspend, listings.Now+escrow.MaxSuspension.Milliseconds()
-	case listings.Now < state.SuspendedUntil:
+	case listings.Now < state.SuspendedUntil, s.waitsAfterExpiry(state):
 		return nil, nil
 	case listings.AreSuspended():
 		event.What, event.Reference = escrow.End, escrow.ListingSuspended
@@ -99,6 +102,13 @@ func (s *Service) eventFromListings(state *escrow.State) (*escrow.Event, error) 
 		event.What, event.Reference = escrow.End, listings.EndReason(state.Start.AtMs)
 	}
 	return event, nil
+}
+
+func (s *Service) waitsAfterExpiry(state *escrow.State) bool {
+	s.book.lock()
+	defer s.book.mu.Unlock()
+	stored, err := s.book.findEscrow(state.Start.Escrow)
+	return err == nil && escrow.WaitsAfterExpiry(stored.cachedView())
 }
 
 // saveRefundEvents stores events for the refunds that result from holds. A hold is a request from the

@@ -67,7 +67,6 @@ func (n *testNode) advanceAndExpectState(d time.Duration, want string) {
 var slips = map[string]listingChange{
 	escrow.ListingWithdrawn: endAs(risk.Withdrawn),
 	escrow.ListingUndone:    endAs(risk.Undone),
-	escrow.ListingExpired:   expire,
 	"revised":               reviseToObserve,
 	"weight lost":           loseWeight,
 	"undone after a rejected complaint": func(detail *risk.ListingDetail, at int64) {
@@ -93,6 +92,58 @@ func TestSlipOfAReporterMakesNoMoneyDue(t *testing.T) {
 			n.advanceAndExpectState(0, escrow.Ended)
 		})
 	}
+}
+
+func TestExpiryKeepsTheOrdersWithheldUntilAPersonDecides(t *testing.T) {
+	for name, prepare := range map[string]func(*testNode){
+		"one listing":   func(*testNode) {},
+		"both listings": func(n *testNode) { n.changeListing(1, expire) },
+		"after an error in a third listing": func(n *testNode) {
+			n.states = append(n.states, risk.Active)
+			n.changeListing(2, endAs(risk.LiftedError))
+		},
+		"during a suspension": func(n *testNode) {
+			n.changeListing(1, endAs(risk.Withdrawn))
+			n.advanceAndExpectState(0, escrow.Suspended)
+			n.restoreListing(1)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			n := newTestNode(t)
+			n.advanceAndExpectState(time.Hour, escrow.Running)
+			prepare(n)
+			n.changeListing(0, expire)
+			n.advanceAndExpectState(0, escrow.Suspended)
+			n.advanceAndExpect(40*day, "suspended 2000 escrow_decide")
+			n.states = nil // the nodes have deleted the listings
+			n.advanceAndExpect(400*day, "suspended 2000 escrow_decide")
+			_, err := n.ChangeEscrow(t.Context(), &apiv1.ChangeEscrowRequest{Id: n.id, Change: escrow.Pay, Words: "delivered"})
+			n.must(err)
+			n.advanceAndExpect(0, ended)
+		})
+	}
+}
+
+func TestLateRenewalResumesTheEscrow(t *testing.T) {
+	n := newTestNode(t)
+	n.advanceAndExpectState(time.Hour, escrow.Running)
+	n.changeListing(0, expire)
+	n.advanceAndExpectState(0, escrow.Suspended)
+	n.advanceAndExpectState(10*day, escrow.Suspended)
+	n.restoreListing(0)
+	n.advanceAndExpectState(0, escrow.Running)
+	n.changeListing(0, endAs(risk.Withdrawn))
+	n.advanceAndExpectState(0, escrow.Suspended)
+	n.advanceAndExpectState(72*time.Hour, escrow.Ended)
+}
+
+func TestFindingAfterAnExpiryEndsTheEscrow(t *testing.T) {
+	n := newTestNode(t)
+	n.advanceAndExpectState(time.Hour, escrow.Running)
+	n.changeListing(0, expire)
+	n.advanceAndExpectState(10*day, escrow.Suspended)
+	n.changeListing(1, endAs(risk.LiftedError))
+	n.advanceAndExpectState(0, escrow.Ended)
 }
 
 func TestEarlierErrorDoesNotMakeASlipFinal(t *testing.T) {

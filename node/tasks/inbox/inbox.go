@@ -2,6 +2,7 @@
 //
 // - inbox.go: reads and changes entries
 // - records.go: the formats of entries in memory and on disk
+// - flood.go: drops entries when the inbox is full
 // - keeper.go: creates entries and tracks the read position in the ledger
 // - ledger.go: finds commands in the ledger that concern the institution
 // - imports.go: finds the commands that belong to one import
@@ -12,7 +13,7 @@
 // - weight.go: the entry for a drop in the credibility (weight) of the institution's reports
 // - datause.go: entries for changes to the permitted uses of data, and for new auditor keys
 // - departures.go: entries for partners that were suspended or have left
-// - unneededexceptions.go: the entry for local advice overrides that are no longer needed
+// - allowexceptions.go: entries for allow exceptions that hide a later report, or are no longer needed
 // - listedsubjects.go: one entry for all customers that an import has blacklisted
 // - watchedsubjects.go: the watched subjects, which are the institution's own merchants and other customers
 // - movedlistings.go: finds the subjects and imports whose listings have moved to a new token
@@ -35,7 +36,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"maps"
 	"path/filepath"
 	"slices"
 	"sync"
@@ -65,8 +65,7 @@ const (
 	// Retention is how long an entry is retained after its last change. DoneRetention applies instead to
 	// entries in state StateDone.
 	Retention, DoneRetention = 180 * 24 * time.Hour, 30 * 24 * time.Hour
-	// MaxEntries is the maximum number of entries. Beyond it, the oldest entries are deleted, starting
-	// with those in state StateDone.
+	// MaxEntries is the maximum number of entries. See flood.go for those that are dropped.
 	MaxEntries = 20_000
 )
 
@@ -200,7 +199,7 @@ func (b *Box) putEvents(events ...event) error {
 	if !hasTooManyEntries {
 		return nil
 	}
-	return b.shared.Remove(b.removeExpired()...)
+	return b.trim()
 }
 
 // changedRecords applies events to copies of the entries, and returns the records of the changed copies.
@@ -394,31 +393,5 @@ func (b *Box) SaveReadPosition(size, alertCursor uint64) error {
 	if err != nil || isUnchanged {
 		return err
 	}
-	return b.shared.Remove(b.removeExpired()...)
-}
-
-// removeExpired deletes expired entries from memory. If more than MaxEntries remain, it returns the
-// ids of the excess entries, which the caller must remove.
-func (b *Box) removeExpired() (idsOverLimit []string) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	deletionTime := b.deletionTime()
-	maps.DeleteFunc(b.entries, func(id string, stored *storedEntry) bool { return stored.expiresAt <= deletionTime })
-	if len(b.entries) <= MaxEntries {
-		return nil
-	}
-	remaining := slices.Collect(maps.Values(b.entries))
-	slices.SortFunc(remaining, func(a, b *storedEntry) int {
-		if done := a.entry.State == StateDone; done != (b.entry.State == StateDone) {
-			if done {
-				return -1
-			}
-			return 1
-		}
-		return cmp.Compare(a.entry.Cursor, b.entry.Cursor)
-	})
-	for _, stored := range remaining[:len(remaining)-MaxEntries] {
-		idsOverLimit = append(idsOverLimit, stored.entry.Id)
-	}
-	return idsOverLimit
+	return b.trim()
 }

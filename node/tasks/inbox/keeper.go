@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"sort"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
@@ -77,10 +78,11 @@ type Keeper struct {
 	imports     map[uint64]*knownImport
 	updateCount int
 	moves       *moves.Detector // only Run uses this field
-	// exceptionsCountedAt is when unneededExceptionEvents last counted the exceptions, in Unix
+	// exceptionsCountedAt is when allowExceptionEvents last counted the exceptions, in Unix
 	// milliseconds. Only Run uses this field.
 	exceptionsCountedAt int64
-	seenAlerts          alertIndex // only Run uses this field
+	isAllowedReported   atomic.Bool // a listing of a subject with an allow exception has changed
+	seenAlerts          alertIndex  // only Run uses this field
 	// mustUpdatePayments makes updatePaymentEntries read the listings of all entries. endedImports holds, by entry id,
 	// the listing that was chosen when none of an import's listings was in force. Only Run uses these two fields.
 	mustUpdatePayments bool
@@ -123,6 +125,9 @@ func (k *Keeper) HandleTransaction(transaction *store.TransactionChanges) {
 		}
 	}
 	k.mu.Unlock()
+	if hasAllowedSubject(k.checker.Load(), transaction.Linked) {
+		k.isAllowedReported.Store(true)
+	}
 	k.wakeUp()
 	k.hubWatch.handleTransaction(transaction)
 	if transaction.InstitutionsChanged || transaction.NodesChanged {
@@ -167,14 +172,14 @@ func (k *Keeper) Run(ctx context.Context) error {
 func (k *Keeper) updateEntries(ctx context.Context) error {
 	k.expireImportCache()
 	size, alertCursor := k.ReadPosition()
-	changes := k.takeChangedSubjects()
+	changes, isAllowedReported := k.takeChangedSubjects(), k.isAllowedReported.Swap(false)
 	size, view, err := k.readLedger(ctx, size)
 	errs := []error{err, k.updateWatched(view, changes)}
 	credibilityEvents, err := k.credibilityEvents(view)
 	errs = append(errs, err, k.putEvents(credibilityEvents...))
 	keyEvents, err := k.auditorKeyEvents(view)
 	errs = append(errs, err, k.putEvents(keyEvents...))
-	exceptionEvents, err := k.unneededExceptionEvents(view)
+	exceptionEvents, err := k.allowExceptionEvents(view, isAllowedReported)
 	errs = append(errs, err, k.putEvents(exceptionEvents...))
 	alertCursor, err = k.readAlerts(alertCursor)
 	errs = append(errs, err, k.updatePaymentEntries(view), k.remind(ledgerRange{size, size}), k.SaveReadPosition(size, alertCursor)) // no command causes a reminder, so its range is empty

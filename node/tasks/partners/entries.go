@@ -98,6 +98,8 @@ func holdEntryKind(hold *apiv1.Hold, waitsForPerson bool) (kind string) {
 		kind = "hold_longer"
 	case hold.Received && hold.ToDo == partner.ToRelease:
 		kind = "hold_withdrawn"
+	case hold.Received && hold.State == partner.Expired:
+		kind = "hold_expired"
 	case hold.Received || hold.State == partner.Asked: // nobody here has to act
 	case hold.EndedAtMs != 0 && hold.Held != 0:
 		kind = "hold_ended"

@@ -61,7 +61,7 @@ func groupEntryKind(holds []*apiv1.Hold) (kind string, relevantHolds []*apiv1.Ho
 		return "", nil
 	}
 	if holds[0].Received {
-		for _, kind := range []string{"hold_asked", "hold_allowed", "hold_withdrawn"} {
+		for _, kind := range []string{"hold_asked", "hold_allowed", "hold_withdrawn", "hold_expired"} {
 			if relevantHolds := selectHolds(holds, func(h *apiv1.Hold) bool { return holdEntryKind(h, h.ToDo == partner.ToLookUpOrder) == kind }); len(relevantHolds) > 0 {
 				return kind, relevantHolds
 			}

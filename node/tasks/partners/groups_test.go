@@ -86,6 +86,8 @@ func TestGroupHasOneEntryFromRequestToEnd(t *testing.T) {
 	member.answerAfterSecond(ids[0], &apiv1.AnswerHoldRequest{Answer: partner.Returned})
 	member.wantEntries("hold_ending 1 500")
 	member.now = member.now.Add(24 * time.Hour)
+	member.wantEntries("hold_expired 1 500")
+	member.answerAfterSecond(ids[1], &apiv1.AnswerHoldRequest{Answer: partner.Returned})
 	member.wantEntries()
 }
 
@@ -99,7 +101,7 @@ func TestGroupDoesNotProlongHolds(t *testing.T) {
 
 	member.setAutomaticHoldLimit("acquirer", 500)
 	group, secondIDs := member.receiveGroup("second", 100, 1, 2, 3)
-	member.wantEntries("hold_asked 0 500", "hold_asked 0 500")
+	member.wantEntries("hold_asked 0 500", "hold_asked 0 500", "hold_expired 2 1000")
 	if n, err := member.answerGroup(&apiv1.AnswerHoldGroupRequest{Group: group, Answer: partner.Allow}); n != 1 || err != nil {
 		t.Fatal(n, err)
 	}

@@ -92,6 +92,9 @@ func escrowStateText(v *apiv1.Escrow) string {
 	case escrow.Ended:
 		return cli.Tr("{escrow}ended at %s: %s", cli.LocalTime(v.EndedAtMs), explain.EscrowEnd(v.EndReason))
 	case escrow.Suspended:
+		if escrow.WaitsAfterExpiry(v) {
+			return cli.Tr("suspended: the listings have expired, so the escrow accepts no new orders; manual decision due by %s", cli.LocalTime(v.DecideByMs))
+		}
 		return cli.Tr("suspended: the escrow accepts no new orders, and ends at %s unless the listings come back into force",
 			cli.LocalTime(v.SuspendedUntilMs))
 	}
@@ -105,10 +108,6 @@ func printEscrow(w io.Writer, v *apiv1.Escrow) {
 		cli.Printf(w, "{escrow}  decision: %s\n", textform.OneLine(v.Words))
 	}
 	cli.Printf(w, "  why: %s; clause: %s\n", shared.ReasonText(v.Code, ""), textform.OneLine(v.Clause))
-	if v.ExpiresAtMs != 0 && v.ExpiresAtMs <= v.DecideByMs {
-		cli.Printf(w, "  the merchant's listings expire earlier, at %s; unless they are renewed, the withheld funds go to the merchant 72 hours later\n",
-			cli.LocalTime(v.ExpiresAtMs))
-	}
 	if v.NeedsMerchant {
 		cli.Printf(w, "  the merchant's hashed identifier has changed; enter the merchant again: risknet escrow rekey %s MERCHANT\n", v.Id)
 	}
@@ -304,7 +303,7 @@ func newEscrowEndCommand() *cobra.Command {
 
 An escrow also ends automatically when the listings no longer permit it: immediately if the cause is
 a complaint, a listing lifted as an error, or a finding of abuse or a protection by the hub, and
-otherwise after 72 hours.
+otherwise after 72 hours. If the listings merely expire, the orders stay withheld until you decide.
 
 ` + escrowArgumentHelp,
 		Example: "  risknet escrow end 0102/4711 --reason 'the merchant has given a bank guarantee'",

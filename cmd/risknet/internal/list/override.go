@@ -165,6 +165,9 @@ After a new report or a new entry in one of your own lists, an exception other t
 make the advice stricter, even if you renew it. To replace that evidence too, remove the exception and
 add it again. The exception from --decision also yields to such evidence.
 
+Any other allow exception yields only to a later block of your own. Each later report raises a task
+in your inbox.
+
 All nodes of your institution receive the exception within seconds. A node that is down receives
 it when it comes back. Other institutions never receive it.`,
 		Example: "  risknet override put --kind ip --advice allow --expires 24h --comment 'our own office' 203.0.113.9\n" +
@@ -173,7 +176,8 @@ it when it comes back. Other institutions never receive it.`,
 	kindName := cli.KindFlag(cmd, "kind of the identifier")
 	adviceName := cmd.Flags().String("advice", "",
 		"advice to give: allow, observe, step_up, limit, delay_settlement, hold_funds or deny")
-	expires := cli.PeriodFlag(cmd, "expires", 24*time.Hour, "how long the exception lasts, such as 24h or 30d")
+	expires := cli.PeriodFlag(cmd, "expires", 0,
+		"how long the exception lasts, such as 30d (default: 24h for allow and observe, otherwise 180d)")
 	comment := cmd.Flags().String("comment", "", "reason for the exception; it is shown in decisions")
 	person := cmd.Flags().String("by", "", "your name; the node stores it beside the name in your certificate")
 	allowBroad := cmd.Flags().Bool("anybody", false, "also accept very broad values, such as qq.com or 0.0.0.0/0")
@@ -193,11 +197,15 @@ it when it comes back. Other institutions never receive it.`,
 		if err != nil {
 			return problem.Usage.Wrap(err)
 		}
-		if *expires <= 0 {
-			return cli.Usagef("expires: the duration must be positive, such as 30d; exceptions cannot be permanent")
-		}
 		exception := client.Exception{Kind: kind, Value: args[0], Advice: advice, Comment: *comment, Anybody: *allowBroad}
-		exception.Until = wallclock.Now().Add(time.Duration(*expires))
+		switch {
+		case !cmd.Flags().Changed("expires"):
+			exception.Until = usecase.DefaultExceptionEnd(advice, 24*time.Hour)
+		case *expires <= 0:
+			return cli.Usagef("expires: the duration must be positive, such as 30d; exceptions cannot be permanent")
+		default:
+			exception.Until = wallclock.Now().Add(time.Duration(*expires))
+		}
 		return cli.WithNode(cmd, func(c *client.Client) error {
 			plan, err := usecase.PutException{Exception: exception}.Plan(cmd.Context(), c)
 			if err != nil {

@@ -322,7 +322,7 @@ func (s *statusJSON) printInbox(w io.Writer) {
 	total := 0
 	for i, group := range s.Inbox {
 		total += group.Count
-		if i < maxShownEventTypes {
+		if i < maxShownEventTypes || group.What == "inbox_full" {
 			rows = append(rows, table.Row{shared.InboxHeading(group.What), group.Count, group.Due})
 		}
 	}

@@ -45,3 +45,27 @@ func TestUnneededExceptionIsReportedAfterUndo(t *testing.T) {
 	setExceptions(exceptions[2:])
 	wantEntry("after both exceptions were removed", "exceptions_unneeded done", 0)
 }
+
+func TestEachReportAfterAnAllowExceptionRaisesOneTask(t *testing.T) {
+	inbox := newTestInbox(t, acquirerID)
+	earlier := inbox.reportMany(inbox.Members[0], 0, 1)[0]
+	expires := inbox.At.Add(24 * time.Hour).UnixMilli()
+	allow := check.Exception{Kind: risk.KindPhone, Advice: risk.Allow, Changed: inbox.At.UnixMilli() + 1000, Expires: expires, Keep: expires}
+	set, _ := inbox.checker.EmptyExceptions().With(0, []check.ExceptionChange{{Exception: allow, Tokens: []risk.Token{phoneToken(0)}}})
+	inbox.checker.SetExceptions(set)
+	wantState := func(id risk.ListingID, want string) {
+		t.Helper()
+		requireNoError(t, inbox.updateEntries(t.Context()))
+		if got := inbox.entryState("allowed-" + id.String()); got != want {
+			t.Errorf("listing %s: got %q, want %q", id, got, want)
+		}
+	}
+	wantState(earlier, "")
+	inbox.At = inbox.At.Add(2 * time.Second) // sooner than the regular scan
+	later := listingIDAt(inbox.Report(inbox.Members[1], 2, phoneToken(0)), 0)
+	wantState(later, "allowed_reported new")
+	_, err := inbox.Handle("allowed-"+later.String(), StateDone, "Li", "")
+	requireNoError(t, err)
+	inbox.At = inbox.At.Add(updateInterval)
+	wantState(later, "allowed_reported done")
+}

@@ -1,0 +1,99 @@
+package inbox
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+)
+
+// A full inbox drops closed entries first, and then open entries from its largest flood. So a flood displaces no other
+// open entry. One more entry counts the open entries that were dropped.
+
+const fullEntryID = "inbox-full"
+
+// trim deletes the entries that have expired or exceed MaxEntries.
+func (b *Box) trim() error {
+	var ids []string
+	var openCount uint32
+	var floodKind string
+	for _, e := range b.removeExpired() {
+		ids = append(ids, e.Id)
+		if e.State != StateDone {
+			openCount++
+			floodKind = e.What
+		}
+	}
+	if err := b.shared.Remove(ids...); err != nil || openCount == 0 {
+		return err
+	}
+	return b.Put(fullEntryID, func(e *apiv1.InboxEntry) bool {
+		if e.State == StateDone {
+			e.Count = 0
+		}
+		e.What, e.Reason, e.Count = "inbox_full", floodKind, e.Count+openCount
+		return true
+	})
+}
+
+// removeExpired deletes expired entries from memory. If more than MaxEntries remain, it returns the
+// excess, which the caller must remove. That leaves space for the entry about them.
+func (b *Box) removeExpired() (excess []*apiv1.InboxEntry) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	deletionTime := b.deletionTime()
+	maps.DeleteFunc(b.entries, func(_ string, stored *storedEntry) bool { return stored.expiresAt <= deletionTime })
+	if len(b.entries) <= MaxEntries {
+		return nil
+	}
+	var open, closed []*apiv1.InboxEntry
+	for _, stored := range b.entries {
+		if stored.entry.State == StateDone {
+			closed = append(closed, stored.entry)
+		} else {
+			open = append(open, stored.entry)
+		}
+	}
+	return slices.Concat(sortFloodsLast(open), sortFloodsLast(closed))[MaxEntries-1:]
+}
+
+// burst identifies entries with a common cause.
+type burst struct {
+	what, partner string
+	hour          int64
+	leaf          string // of the listing
+}
+
+// sortFloodsLast lets the kinds of entry take turns, within each kind its hours and partners, and within those the
+// commands in the ledger. Otherwise newer entries come first. Cursors are not used, because they differ between nodes.
+func sortFloodsLast(entries []*apiv1.InboxEntry) []*apiv1.InboxEntry {
+	slices.SortFunc(entries, func(a, b *apiv1.InboxEntry) int {
+		return cmp.Or(cmp.Compare(b.AtMs, a.AtMs), cmp.Compare(a.Id, b.Id))
+	})
+	entries = takeTurns(entries, func(e *apiv1.InboxEntry) burst {
+		leaf, _, _ := strings.Cut(e.Listing, ".")
+		return burst{what: e.What, leaf: leaf}
+	})
+	entries = takeTurns(entries, func(e *apiv1.InboxEntry) burst {
+		return burst{what: e.What, partner: e.Partner, hour: e.AtMs / time.Hour.Milliseconds()}
+	})
+	return takeTurns(entries, func(e *apiv1.InboxEntry) burst { return burst{what: e.What} })
+}
+
+// takeTurns returns the first entry of each burst, then the second of each, and so on.
+func takeTurns(entries []*apiv1.InboxEntry, burstOf func(*apiv1.InboxEntry) burst) []*apiv1.InboxEntry {
+	var turns [][]*apiv1.InboxEntry
+	counts := map[burst]int{}
+	for _, e := range entries {
+		turn := counts[burstOf(e)]
+		counts[burstOf(e)]++
+		if turn == len(turns) {
+			turns = append(turns, nil)
+		}
+		turns[turn] = append(turns[turn], e)
+	}
+	return slices.Concat(turns...)
+}

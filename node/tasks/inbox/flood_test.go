@@ -1,0 +1,46 @@
+package inbox
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+)
+
+func TestFloodDisplacesOnlyItself(t *testing.T) {
+	for name, entriesPerCommand := range map[string]int{"an import": 1000, "single reports": 1} {
+		b := openTestBox(t)
+		newEvent := func(id, kind, listing string) event {
+			return event{id: id, change: func(e *apiv1.InboxEntry) bool { e.What, e.Listing = kind, listing; return true }}
+		}
+		others := []event{newEvent("yesterday", "subject_listed", "1.0")}
+		requireNoError(t, b.putEvents(others...))
+		b.now = b.now.Add(24 * time.Hour)
+		for i := range 300 {
+			others = append(others, newEvent(fmt.Sprint("complaint-", i), "complaint_waits", "2.0"))
+		}
+		if entriesPerCommand > 1 {
+			others = append(others, newEvent("just before", "subject_listed", "3.0"))
+		}
+		requireNoError(t, b.putEvents(others[1:]...))
+		b.now = b.now.Add(time.Second)
+		var flood []event
+		for i := range MaxEntries + 1000 {
+			flood = append(flood, newEvent(fmt.Sprint("flood-", i), "subject_listed", fmt.Sprint(10+i/entriesPerCommand, ".", i)))
+		}
+		requireNoError(t, b.putEvents(flood...))
+		for range 2 {
+			requireNoError(t, b.trim())
+		}
+		for _, other := range others {
+			if b.Get(other.id) == nil {
+				t.Errorf("%s: the entry %q was dropped", name, other.id)
+			}
+		}
+		wantDropped := len(others) + len(flood) + 1 - MaxEntries
+		if e := b.Get(fullEntryID); e.GetState() != StateNew || int(e.Count) != wantDropped || e.Reason != "subject_listed" {
+			t.Errorf("%s: got %v, want a count of %d", name, e, wantDropped)
+		}
+	}
+}
