@@ -80,11 +80,13 @@ func laterReportEvents(view *check.View, exception *check.Exception, token risk.
 	if note := view.Exceptions().Lookup(check.Key{Kind: exception.Kind, Token: duty.BaselineToken(token)}); note != nil && note.Changed == exception.Changed {
 		start.Leaf, baseline = note.Leaf, duty.Baseline(note.Comment)
 	}
+	second := view.Exceptions().Lookup(check.Key{Kind: exception.Kind, Token: duty.SecondToken(token)})
 	for i := range listings {
 		detail, l := &listings[i], &listings[i].Listing
 		isLater := start.YieldsToListing(l.ID.Leaf, l.ReportedAt) || start.YieldsToRevision(detail, baseline)
 		isRecent := now-l.ChangedAt < DoneRetention.Milliseconds() // or its closed entry may have been deleted
-		if !isLater || !isRecent || !detail.ActiveAt(now) {
+		isOwnBlock := second != nil && second.InForce(now) && second.Reporter == l.Reporter && second.Changed > exception.Changed
+		if !isLater || !isRecent || isOwnBlock || !detail.ActiveAt(now) {
 			continue
 		}
 		advice := view.StrictestAdvice(exception.Kind, token, []*risk.ListingDetail{detail}, now)

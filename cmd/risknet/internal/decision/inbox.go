@@ -193,7 +193,7 @@ func (j inboxJSON) print(w io.Writer) {
 	if j.Listing != "" {
 		parts = append(parts, cli.Tr("{inbox}listing %s", j.Listing))
 	}
-	if j.Advice != "" {
+	if j.Advice != "" && j.What != "allowed_reported" { // an exception hides that advice
 		parts = append(parts, cli.Tr("checks advise %s", cli.GlossedAction(j.Advice)))
 	}
 	if j.Product != "" {

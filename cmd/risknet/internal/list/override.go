@@ -178,6 +178,7 @@ it when it comes back. Other institutions never receive it.`,
 		"advice to give: allow, observe, step_up, limit, delay_settlement, hold_funds or deny")
 	expires := cli.PeriodFlag(cmd, "expires", 0,
 		"how long the exception lasts, such as 30d (default: 24h for allow and observe, otherwise 180d)")
+	cmd.Flags().Lookup("expires").DefValue = "0" // or the help would show "0s" as the default
 	comment := cmd.Flags().String("comment", "", "reason for the exception; it is shown in decisions")
 	person := cmd.Flags().String("by", "", "your name; the node stores it beside the name in your certificate")
 	allowBroad := cmd.Flags().Bool("anybody", false, "also accept very broad values, such as qq.com or 0.0.0.0/0")
