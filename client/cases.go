@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -86,6 +87,9 @@ func (run *importRun) addCase(rows *RowReader, row Row, report *Report) error {
 	if report.isDelisted() {
 		run.count(&run.result.Ended)
 		return nil
+	}
+	if err := cmp.Or(report.doubts.Listing, report.refusePossibleVictim()); err != nil {
+		return run.reject(row, err)
 	}
 	run.countUnnamedCode(report.Item.Code)
 	run.countAmbiguousType(report)
@@ -249,6 +253,7 @@ type existingCase struct {
 	dropped    []risk.ListingID // listings whose identifiers are not in the file
 	date       int64
 	reportedAt int64
+	needsSync  bool // see needsSyncToShrink
 }
 
 // existingCases is keyed by case ID.
@@ -306,10 +311,11 @@ func (c existingCases) addEnded(run *importRun, result *comparison) {
 			// Keep the case: it is complete in the file, or came from another source.
 		case entry.endedCount > 0:
 			result.ended = append(result.ended, entry.listing)
-		case !run.Sync: // only a sync ends listings that are missing from the file
+		case !run.Sync && (entry.needsSync || !slices.ContainsFunc(entry.keysInFile, run.isSoleIdentifier)):
+			// Only a sync ends the listings of a row that is missing from the file.
 		case !run.Template.fileIsAtLeastAsNewAs(entry.date):
 			run.result.Kept++
-		case isListedElsewhere:
+		case isListedElsewhere && run.Sync:
 			result.addDropped(entry.listing, entry.reportedAt, entry.date) // end the whole case
 		default:
 			result.droppedFromCase = append(result.droppedFromCase, entry.dropped...) // remove only these listings from the case

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -20,6 +21,7 @@ type earlierListing struct {
 	expiry     int64
 	sourceDate int64
 	reportedAt int64
+	endedAt    int64 // or when it expires
 	decision   listing.Decision
 	ruling     string // see risk.RulingBinding
 	complaint  string // the ID of the newest one
@@ -71,6 +73,7 @@ func (run *importRun) indexListing(index *earlierListings, l *apiv1.Listing) err
 		item, body, _ := itemAndBody(l) // an unknown value makes it differ
 		e.content = hashContent(item.Level, body)
 	}
+	e.endedAt = cmp.Or(l.EndedAtMs, l.ExpiresAtMs)
 	copy(e.plainToken[:], l.PlainToken)
 	if l.Ruling != risk.NoRuling {
 		e.ruling = l.Ruling

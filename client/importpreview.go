@@ -37,9 +37,6 @@ type ImportForecast struct {
 	// IsUnusual is set if PaidSubjects is at least 20 and has grown tenfold since earlier imports
 	// of the list. The growth may be in the count itself or in its ratio to Subjects.
 	IsUnusual bool
-	// BlocksUnattendedImports is set if the institution is configured to abort unusual imports
-	// that run unattended.
-	BlocksUnattendedImports bool
 	// LargestImport is the number of subjects in the largest earlier import, or zero.
 	LargestImport uint64
 
@@ -92,33 +89,17 @@ func (c *Client) ForecastImport(
 		return apiv1.NewImportsClient(conn).JudgeImport(ctx, forecast.toAPICounts())
 	})
 	forecast.IsUnusual = response.GetUnusual()
-	forecast.BlocksUnattendedImports = response.GetStop()
 	forecast.LargestImport = response.GetLargest()
 	return forecast, err
 }
 
-// RecordImport stores a forecast as the baseline for later imports of the list. [from, to) is the
-// range of ledger entries that the import wrote.
-//
-// confirmed means that a person approved the import. If an unusual import was not approved, the
-// node creates an inbox entry, and RecordImport returns its ID.
-func (c *Client) RecordImport(
-	ctx context.Context, forecast *ImportForecast, from, to uint64, confirmed bool,
-) (entry string, err error) {
-	req := &apiv1.NoteImportRequest{
-		Share:     forecast.toAPICounts(),
-		SinceMs:   forecast.Since.UnixMilli(),
-		Confirmed: confirmed,
-		From:      from,
-		To:        to,
-	}
-	if forecast.Kind != 0 {
-		req.Kind = forecast.Kind.String()
-	}
-	response, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.NoteImportResponse, error) {
+// RecordImport stores a forecast as the baseline for later imports of the list.
+func (c *Client) RecordImport(ctx context.Context, forecast *ImportForecast) error {
+	req := &apiv1.NoteImportRequest{Share: forecast.toAPICounts(), Confirmed: true}
+	_, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.NoteImportResponse, error) {
 		return apiv1.NewImportsClient(conn).NoteImport(ctx, req)
 	})
-	return response.GetEntry(), err
+	return err
 }
 
 // toAPICounts returns the list's total and paid subject counts as an API message.

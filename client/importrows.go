@@ -47,7 +47,7 @@ type fileSubjects struct {
 	count       int
 }
 
-// refusedRemoval is a date of removal that another cell of its row refuses.
+// refusedRemoval is a date of removal that another cell of its row may refuse.
 type refusedRemoval struct {
 	date int64
 	line int

@@ -21,6 +21,7 @@ import (
 // look up. A Keyring is immutable.
 type Keyring struct {
 	ring    *token.Keyring
+	closed  []*token.Keyring // one for each closed key; see closedkeys.go
 	scopes  token.ScopesInUse
 	codes   *token.Codes // institution codes; nil if there are none
 	version uint64
@@ -47,22 +48,39 @@ func NewKeyring(in *apiv1.KeyringResponse) (*Keyring, error) {
 	k.hasDuties = in.Protocol >= risk.FirstProtocolWithDuties
 	k.marksPastPayments = in.Protocol >= pastPaymentsProtocol
 	k.sendsMarks = in.AcceptsMarks
+	for _, s := range in.Scopes {
+		k.scopes.Set(risk.Scope{Family: risk.Family(s.Family), Length: uint8(s.Length)})
+	}
+	var err error
+	if k.ring, err = newRing(in.Protocol, in.Keys...); err != nil {
+		return nil, err
+	}
+	if err := k.useCodes(in.InstitutionCodes); err != nil {
+		return nil, err
+	}
+	for _, key := range in.ClosedKeys {
+		ring, err := newRing(in.Protocol, key)
+		if err != nil {
+			return nil, err
+		}
+		k.closed = append(k.closed, ring.WithCodes(k.codes))
+	}
+	return k, nil
+}
+
+func newRing(protocol uint32, secrets ...*apiv1.TokenKey) (*token.Keyring, error) {
 	var keys []token.Key
-	for _, key := range in.Keys {
+	for _, key := range secrets {
 		if len(key.Secret) != 32 {
 			return nil, problem.Errorf("keyring: the key for epoch %d has %d bytes instead of 32; check the node's token_keys setting", key.Epoch, len(key.Secret))
 		}
 		keys = append(keys, token.NewKey(risk.Epoch(key.Epoch), [32]byte(key.Secret)))
 	}
-	for _, s := range in.Scopes {
-		k.scopes.Set(risk.Scope{Family: risk.Family(s.Family), Length: uint8(s.Length)})
-	}
 	ring, err := token.NewKeyring(keys...)
 	if err != nil {
 		return nil, err
 	}
-	k.ring = ring.ForProtocol(in.Protocol)
-	return k, k.useCodes(in.InstitutionCodes)
+	return ring.ForProtocol(protocol), nil
 }
 
 // Ring returns the keys that turn identifiers into tokens.

@@ -324,6 +324,17 @@ func (run *importRun) reject(row Row, reason error) error {
 	return run.notifyReject(row, reason)
 }
 
+// rejectAccepted rejects a record that has passed acceptRecord, which counts it in a dry run.
+func (run *importRun) rejectAccepted(row Row, reason error) error {
+	if run.To != nil {
+		return run.reject(row, reason)
+	}
+	run.mu.Lock()
+	defer run.mu.Unlock()
+	run.changes.Rejected++
+	return run.notifyReject(row, reason)
+}
+
 // notifyReject passes a rejected record to [Importer.Reject]. The caller holds run.mu.
 func (run *importRun) notifyReject(row Row, reason error) error {
 	if run.Reject == nil {

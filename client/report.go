@@ -37,6 +37,7 @@ type Report struct {
 	hasExpiry         bool // in an import, the row has an expiry of its own
 	hasPastExpiry     bool // that expiry was rejected, because it has passed
 	refusal           refusedRemoval
+	doubts            listfile.Doubts
 
 	extraIdentifiers          []identifier // additional identifiers in the same case
 	acceptsSeveralIdentifiers bool         // the network accepts several identifiers per report

@@ -84,6 +84,21 @@ func (r *Report) AmbiguousType(kinds ...risk.Kind) *AmbiguousTypeError {
 	return nil
 }
 
+// refusePossibleVictim returns an error if the record is about a person, and its risk type describes a victim in the
+// table that nobody has ruled out.
+func (r *Report) refusePossibleVictim() error {
+	ambiguity := r.AmbiguousType()
+	if ambiguity == nil {
+		return nil
+	}
+	if forPersons, err := risk.ParseRiskType(r.ambiguousTypeText, risk.PersonTable); err == nil && !risk.IsVictimType(forPersons.Code) {
+		return nil
+	}
+	return problem.Errorf("code: %q may describe a victim; %s", r.ambiguousTypeText, problem.Remedy(
+		"add --code-table person if the list uses the risk types for persons, or else --code-table merchant",
+		"choose the table of risk types in the form"))
+}
+
 // protectVictim handles risk types that describe victims. It sets the role to victim and caps the
 // action at [risk.StepUp], so that a victim's payments are never refused.
 func (r *Report) protectVictim(body *risk.ListingBody) error {

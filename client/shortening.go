@@ -273,13 +273,16 @@ func (run *importRun) sendShortening(command *pendingCommand) error {
 func (run *importRun) rejectRefusedRemoval(row Row) error {
 	refusal := run.refusalByLine[row.Line].message()
 	run.Effects.HeldBack = cmp.Or(run.Effects.HeldBack, refusal)
-	if run.To != nil {
-		return run.reject(row, refusal)
+	return run.rejectAccepted(row, refusal)
+}
+
+// updatesListing reports whether a record updates or replaces a current listing. It is false if no node can tell.
+func (run *importRun) updatesListing(parts []casePart) (bool, error) {
+	if isMoving := parts[0].expirySource.ListingExpiry != 0; isMoving || run.node == nil {
+		return isMoving, nil
 	}
-	run.mu.Lock()
-	defer run.mu.Unlock()
-	run.changes.Rejected++ // a dry run has counted the record as accepted
-	return run.notifyReject(row, refusal)
+	listing, err := run.findLongestListing(parts, nil)
+	return listing != nil, err
 }
 
 // hasLaterRow reports whether the file also lists a record's identifiers until a later time. The two rows would

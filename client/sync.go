@@ -120,7 +120,7 @@ func (c *comparison) addDropped(id risk.ListingID, reportedAt, sourceDate int64)
 // liftRemoved lifts (ends) the listings that the source has removed. It runs after the new listings
 // are sent. If the program is interrupted in between, repeating the import completes the work.
 func (run *importRun) liftRemoved(ctx context.Context, rows *RowReader) error {
-	if run.Standing == nil || !run.Sync && run.result.Ended == 0 {
+	if run.Standing == nil || !run.Sync && run.result.Ended == 0 && !run.mayHaveDeletedIdentifiers() {
 		return nil
 	}
 	found, err := run.compareWithHistory(ctx)
@@ -144,11 +144,6 @@ func (run *importRun) liftRemoved(ctx context.Context, rows *RowReader) error {
 			Dropped: missing,
 		}
 		found.dropped, found.droppedFromCase = nil, nil
-	}
-	hasRemovals := found.refusal != nil || len(found.ended)+len(found.dropped)+len(found.droppedFromCase) > 0
-	if err := rows.RefuseMixedNotice(); err != nil && hasRemovals {
-		run.Effects.HeldBack = problem.Errorf("%w; nothing was lifted", err)
-		return nil
 	}
 	if run.Effects.HeldBack == nil && found.refusal != nil {
 		run.Effects.HeldBack, run.Effects.KeptOnlyRefused = found.refusal, !found.hasFutureRefusal
@@ -281,6 +276,7 @@ func (run *importRun) compare(ctx context.Context) (comparison, error) {
 		}
 		if l.CaseId != "" && !isSingleAccount(l) {
 			isNewCase, err := cases.add(l, key, listed || !known && run.preview.isInShrinkingCase(l), known)
+			cases[l.CaseId].needsSync = cases[l.CaseId].needsSync || run.needsSyncToShrink(l)
 			if isNewCase {
 				found.current++
 			}

@@ -1,11 +1,9 @@
 package listing
 
 import (
-	"context"
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -67,26 +65,4 @@ func LinkSource(l *apiv1.Listing, now time.Time) (source risk.ListingID, ok bool
 	}
 	ref, err := risk.ParseID(l.OriginRef)
 	return risk.Origin{Kind: risk.OriginLink, Ref: ref}.LinkSource(), err == nil
-}
-
-type exporter interface {
-	Export(ctx context.Context, ended bool, each func(*apiv1.Listing) error) error
-}
-
-// ClearingWarnings returns a warning if closing an epoch would let cleared subjects be reported again.
-func ClearingWarnings(ctx context.Context, node exporter, epoch uint32, now time.Time) ([]i18n.Text, error) {
-	count := 0
-	err := node.Export(ctx, true, func(l *apiv1.Listing) error {
-		mayBeInEpoch := l.Epoch == epoch || l.Epoch == 0 // the epoch is erased with the token
-		if mayBeInEpoch && l.Origin != risk.OriginLink.String() && DecisionOf(l, now) == Cleared {
-			count++
-		}
-		return nil
-	})
-	if err != nil || count == 0 {
-		return nil, err
-	}
-	return []i18n.Text{i18n.Textf(
-		"closing epoch %d discards the cleared status of up to %s; the next import would list a cleared subject again, so ask the members to remove the records rejected as cleared from their files",
-		epoch, i18n.Count(count, "listing"))}, nil
 }

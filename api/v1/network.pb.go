@@ -4335,6 +4335,9 @@ type KeyringResponse struct {
 	Protocol uint32 `protobuf:"varint,4,opt,name=protocol,proto3" json:"protocol,omitempty"`
 	// The node accepts name_only and placeholder in a subject. Nodes up to v0.9.0 refuse them.
 	AcceptsMarks bool `protobuf:"varint,5,opt,name=accepts_marks,json=acceptsMarks,proto3" json:"accepts_marks,omitempty"`
+	// The last closed keys that the node still has, newest first. An import finds cleared subjects with them.
+	// Checks must not use them.
+	ClosedKeys []*TokenKey `protobuf:"bytes,6,rep,name=closed_keys,json=closedKeys,proto3" json:"closed_keys,omitempty"`
 	// Left out while there are none. A change of them changes scopes_version too.
 	InstitutionCodes *InstitutionCodes `protobuf:"bytes,40,opt,name=institution_codes,json=institutionCodes,proto3" json:"institution_codes,omitempty"`
 	unknownFields    protoimpl.UnknownFields
@@ -4404,6 +4407,13 @@ func (x *KeyringResponse) GetAcceptsMarks() bool {
 		return x.AcceptsMarks
 	}
 	return false
+}
+
+func (x *KeyringResponse) GetClosedKeys() []*TokenKey {
+	if x != nil {
+		return x.ClosedKeys
+	}
+	return nil
 }
 
 func (x *KeyringResponse) GetInstitutionCodes() *InstitutionCodes {
@@ -7370,13 +7380,15 @@ const file_risknet_v1_network_proto_rawDesc = "" +
 	"\vended_at_ms\x18\n" +
 	" \x01(\x03R\tendedAtMs\x12\x16\n" +
 	"\x06active\x18\v \x01(\bR\x06active\"\x10\n" +
-	"\x0eKeyringRequest\"\x99\x02\n" +
+	"\x0eKeyringRequest\"\xd0\x02\n" +
 	"\x0fKeyringResponse\x12(\n" +
 	"\x04keys\x18\x01 \x03(\v2\x14.risknet.v1.TokenKeyR\x04keys\x12)\n" +
 	"\x06scopes\x18\x02 \x03(\v2\x11.risknet.v1.ScopeR\x06scopes\x12%\n" +
 	"\x0escopes_version\x18\x03 \x01(\x04R\rscopesVersion\x12\x1a\n" +
 	"\bprotocol\x18\x04 \x01(\rR\bprotocol\x12#\n" +
-	"\raccepts_marks\x18\x05 \x01(\bR\facceptsMarks\x12I\n" +
+	"\raccepts_marks\x18\x05 \x01(\bR\facceptsMarks\x125\n" +
+	"\vclosed_keys\x18\x06 \x03(\v2\x14.risknet.v1.TokenKeyR\n" +
+	"closedKeys\x12I\n" +
 	"\x11institution_codes\x18( \x01(\v2\x1c.risknet.v1.InstitutionCodesR\x10institutionCodes\"8\n" +
 	"\bTokenKey\x12\x14\n" +
 	"\x05epoch\x18\x01 \x01(\rR\x05epoch\x12\x16\n" +
@@ -7789,106 +7801,107 @@ var file_risknet_v1_network_proto_depIdxs = []int32{
 	96, // 35: risknet.v1.Protection.scope:type_name -> risknet.v1.Scope
 	60, // 36: risknet.v1.KeyringResponse.keys:type_name -> risknet.v1.TokenKey
 	96, // 37: risknet.v1.KeyringResponse.scopes:type_name -> risknet.v1.Scope
-	52, // 38: risknet.v1.KeyringResponse.institution_codes:type_name -> risknet.v1.InstitutionCodes
-	14, // 39: risknet.v1.Override.tokens:type_name -> risknet.v1.AskedListing
-	96, // 40: risknet.v1.Override.scope:type_name -> risknet.v1.Scope
-	62, // 41: risknet.v1.Override.origin:type_name -> risknet.v1.OverrideOrigin
-	61, // 42: risknet.v1.OverrideBatch.overrides:type_name -> risknet.v1.Override
-	61, // 43: risknet.v1.OverridesResponse.overrides:type_name -> risknet.v1.Override
-	90, // 44: risknet.v1.NodeStatusResponse.recording:type_name -> risknet.v1.Recording
-	70, // 45: risknet.v1.NodeStatusResponse.own_controls:type_name -> risknet.v1.OwnControls
-	91, // 46: risknet.v1.NodeStatusResponse.counters:type_name -> risknet.v1.CounterMemory
-	69, // 47: risknet.v1.NodeStatusResponse.payments:type_name -> risknet.v1.PaymentStatus
-	94, // 48: risknet.v1.OwnControls.shared_settings:type_name -> risknet.v1.OwnControls.SharedSettingsEntry
-	73, // 49: risknet.v1.StatusResponse.rows:type_name -> risknet.v1.StatusRow
-	90, // 50: risknet.v1.StatusRow.recording:type_name -> risknet.v1.Recording
-	70, // 51: risknet.v1.StatusRow.own_controls:type_name -> risknet.v1.OwnControls
-	91, // 52: risknet.v1.StatusRow.counters:type_name -> risknet.v1.CounterMemory
-	69, // 53: risknet.v1.StatusRow.payments:type_name -> risknet.v1.PaymentStatus
-	84, // 54: risknet.v1.IdentityChecksRequest.known:type_name -> risknet.v1.ExceptionsRequest
-	86, // 55: risknet.v1.IdentityChecksRequest.news:type_name -> risknet.v1.ExceptionsPart
-	87, // 56: risknet.v1.ExceptionsPart.groups:type_name -> risknet.v1.ExceptionGroup
-	96, // 57: risknet.v1.ExceptionsPart.scopes:type_name -> risknet.v1.Scope
-	96, // 58: risknet.v1.ExceptionGroup.scope:type_name -> risknet.v1.Scope
-	92, // 59: risknet.v1.CounterMemory.fills:type_name -> risknet.v1.CounterFills
-	93, // 60: risknet.v1.CounterFills.counters:type_name -> risknet.v1.CounterFill
-	0,  // 61: risknet.v1.Commands.Submit:input_type -> risknet.v1.SubmitRequest
-	4,  // 62: risknet.v1.Commands.Absent:input_type -> risknet.v1.AbsentRequest
-	7,  // 63: risknet.v1.Registry.Network:input_type -> risknet.v1.NetworkRequest
-	13, // 64: risknet.v1.Registry.Listings:input_type -> risknet.v1.ListingsRequest
-	22, // 65: risknet.v1.Registry.ExportListings:input_type -> risknet.v1.ExportListingsRequest
-	27, // 66: risknet.v1.Registry.FindListings:input_type -> risknet.v1.FindListingsRequest
-	29, // 67: risknet.v1.Registry.ListChanges:input_type -> risknet.v1.ListChangesRequest
-	32, // 68: risknet.v1.Registry.PreviewUndo:input_type -> risknet.v1.PreviewUndoRequest
-	23, // 69: risknet.v1.Registry.CompareReports:input_type -> risknet.v1.CompareReportsRequest
-	34, // 70: risknet.v1.Registry.RuleSets:input_type -> risknet.v1.RuleSetsRequest
-	39, // 71: risknet.v1.Registry.RuleSource:input_type -> risknet.v1.RuleSourceRequest
-	41, // 72: risknet.v1.Registry.Institutions:input_type -> risknet.v1.InstitutionsRequest
-	45, // 73: risknet.v1.Registry.Policy:input_type -> risknet.v1.PolicyRequest
-	47, // 74: risknet.v1.Registry.Lives:input_type -> risknet.v1.LivesRequest
-	55, // 75: risknet.v1.Registry.Protections:input_type -> risknet.v1.ProtectionsRequest
-	50, // 76: risknet.v1.Registry.InstitutionCodes:input_type -> risknet.v1.InstitutionCodesRequest
-	10, // 77: risknet.v1.Registry.Revocations:input_type -> risknet.v1.RevocationsRequest
-	58, // 78: risknet.v1.Tokens.Keyring:input_type -> risknet.v1.KeyringRequest
-	61, // 79: risknet.v1.Overrides.PutOverride:input_type -> risknet.v1.Override
-	61, // 80: risknet.v1.Overrides.RemoveOverride:input_type -> risknet.v1.Override
-	65, // 81: risknet.v1.Overrides.ListOverrides:input_type -> risknet.v1.OverridesRequest
-	65, // 82: risknet.v1.Overrides.ExportOverrides:input_type -> risknet.v1.OverridesRequest
-	84, // 83: risknet.v1.Overrides.CopyOverrides:input_type -> risknet.v1.ExceptionsRequest
-	63, // 84: risknet.v1.Overrides.PutOverrides:input_type -> risknet.v1.OverrideBatch
-	63, // 85: risknet.v1.Overrides.RemoveOverrides:input_type -> risknet.v1.OverrideBatch
-	67, // 86: risknet.v1.Cluster.NodeStatus:input_type -> risknet.v1.NodeStatusRequest
-	71, // 87: risknet.v1.Cluster.Status:input_type -> risknet.v1.StatusRequest
-	76, // 88: risknet.v1.Cluster.Backup:input_type -> risknet.v1.BackupRequest
-	78, // 89: risknet.v1.Cluster.ConfirmBackup:input_type -> risknet.v1.ConfirmBackupRequest
-	0,  // 90: risknet.v1.Peers.Forward:input_type -> risknet.v1.SubmitRequest
-	74, // 91: risknet.v1.Peers.ReadIndex:input_type -> risknet.v1.ReadIndexRequest
-	80, // 92: risknet.v1.Peers.Witness:input_type -> risknet.v1.WitnessRequest
-	82, // 93: risknet.v1.Peers.Chunk:input_type -> risknet.v1.ChunkRequest
-	88, // 94: risknet.v1.Peers.Cosign:input_type -> risknet.v1.CosignRequest
-	84, // 95: risknet.v1.Peers.Exceptions:input_type -> risknet.v1.ExceptionsRequest
-	85, // 96: risknet.v1.Peers.IdentityChecks:input_type -> risknet.v1.IdentityChecksRequest
-	1,  // 97: risknet.v1.Commands.Submit:output_type -> risknet.v1.Receipt
-	5,  // 98: risknet.v1.Commands.Absent:output_type -> risknet.v1.AbsentResponse
-	8,  // 99: risknet.v1.Registry.Network:output_type -> risknet.v1.NetworkResponse
-	15, // 100: risknet.v1.Registry.Listings:output_type -> risknet.v1.ListingsResponse
-	16, // 101: risknet.v1.Registry.ExportListings:output_type -> risknet.v1.Listing
-	28, // 102: risknet.v1.Registry.FindListings:output_type -> risknet.v1.FindListingsResponse
-	30, // 103: risknet.v1.Registry.ListChanges:output_type -> risknet.v1.ListChangesResponse
-	33, // 104: risknet.v1.Registry.PreviewUndo:output_type -> risknet.v1.PreviewUndoResponse
-	24, // 105: risknet.v1.Registry.CompareReports:output_type -> risknet.v1.CompareReportsResponse
-	35, // 106: risknet.v1.Registry.RuleSets:output_type -> risknet.v1.RuleSetsResponse
-	40, // 107: risknet.v1.Registry.RuleSource:output_type -> risknet.v1.RuleSourceResponse
-	42, // 108: risknet.v1.Registry.Institutions:output_type -> risknet.v1.InstitutionsResponse
-	46, // 109: risknet.v1.Registry.Policy:output_type -> risknet.v1.PolicyResponse
-	48, // 110: risknet.v1.Registry.Lives:output_type -> risknet.v1.LivesResponse
-	56, // 111: risknet.v1.Registry.Protections:output_type -> risknet.v1.ProtectionsResponse
-	51, // 112: risknet.v1.Registry.InstitutionCodes:output_type -> risknet.v1.InstitutionCodesResponse
-	11, // 113: risknet.v1.Registry.Revocations:output_type -> risknet.v1.RevocationsResponse
-	59, // 114: risknet.v1.Tokens.Keyring:output_type -> risknet.v1.KeyringResponse
-	66, // 115: risknet.v1.Overrides.PutOverride:output_type -> risknet.v1.OverridesResponse
-	66, // 116: risknet.v1.Overrides.RemoveOverride:output_type -> risknet.v1.OverridesResponse
-	66, // 117: risknet.v1.Overrides.ListOverrides:output_type -> risknet.v1.OverridesResponse
-	66, // 118: risknet.v1.Overrides.ExportOverrides:output_type -> risknet.v1.OverridesResponse
-	86, // 119: risknet.v1.Overrides.CopyOverrides:output_type -> risknet.v1.ExceptionsPart
-	64, // 120: risknet.v1.Overrides.PutOverrides:output_type -> risknet.v1.OverrideBatchResponse
-	64, // 121: risknet.v1.Overrides.RemoveOverrides:output_type -> risknet.v1.OverrideBatchResponse
-	68, // 122: risknet.v1.Cluster.NodeStatus:output_type -> risknet.v1.NodeStatusResponse
-	72, // 123: risknet.v1.Cluster.Status:output_type -> risknet.v1.StatusResponse
-	77, // 124: risknet.v1.Cluster.Backup:output_type -> risknet.v1.BackupPart
-	79, // 125: risknet.v1.Cluster.ConfirmBackup:output_type -> risknet.v1.ConfirmBackupResponse
-	3,  // 126: risknet.v1.Peers.Forward:output_type -> risknet.v1.ForwardAnswer
-	75, // 127: risknet.v1.Peers.ReadIndex:output_type -> risknet.v1.ReadIndexResponse
-	81, // 128: risknet.v1.Peers.Witness:output_type -> risknet.v1.WitnessResponse
-	83, // 129: risknet.v1.Peers.Chunk:output_type -> risknet.v1.ChunkResponse
-	89, // 130: risknet.v1.Peers.Cosign:output_type -> risknet.v1.CosignResponse
-	86, // 131: risknet.v1.Peers.Exceptions:output_type -> risknet.v1.ExceptionsPart
-	86, // 132: risknet.v1.Peers.IdentityChecks:output_type -> risknet.v1.ExceptionsPart
-	97, // [97:133] is the sub-list for method output_type
-	61, // [61:97] is the sub-list for method input_type
-	61, // [61:61] is the sub-list for extension type_name
-	61, // [61:61] is the sub-list for extension extendee
-	0,  // [0:61] is the sub-list for field type_name
+	60, // 38: risknet.v1.KeyringResponse.closed_keys:type_name -> risknet.v1.TokenKey
+	52, // 39: risknet.v1.KeyringResponse.institution_codes:type_name -> risknet.v1.InstitutionCodes
+	14, // 40: risknet.v1.Override.tokens:type_name -> risknet.v1.AskedListing
+	96, // 41: risknet.v1.Override.scope:type_name -> risknet.v1.Scope
+	62, // 42: risknet.v1.Override.origin:type_name -> risknet.v1.OverrideOrigin
+	61, // 43: risknet.v1.OverrideBatch.overrides:type_name -> risknet.v1.Override
+	61, // 44: risknet.v1.OverridesResponse.overrides:type_name -> risknet.v1.Override
+	90, // 45: risknet.v1.NodeStatusResponse.recording:type_name -> risknet.v1.Recording
+	70, // 46: risknet.v1.NodeStatusResponse.own_controls:type_name -> risknet.v1.OwnControls
+	91, // 47: risknet.v1.NodeStatusResponse.counters:type_name -> risknet.v1.CounterMemory
+	69, // 48: risknet.v1.NodeStatusResponse.payments:type_name -> risknet.v1.PaymentStatus
+	94, // 49: risknet.v1.OwnControls.shared_settings:type_name -> risknet.v1.OwnControls.SharedSettingsEntry
+	73, // 50: risknet.v1.StatusResponse.rows:type_name -> risknet.v1.StatusRow
+	90, // 51: risknet.v1.StatusRow.recording:type_name -> risknet.v1.Recording
+	70, // 52: risknet.v1.StatusRow.own_controls:type_name -> risknet.v1.OwnControls
+	91, // 53: risknet.v1.StatusRow.counters:type_name -> risknet.v1.CounterMemory
+	69, // 54: risknet.v1.StatusRow.payments:type_name -> risknet.v1.PaymentStatus
+	84, // 55: risknet.v1.IdentityChecksRequest.known:type_name -> risknet.v1.ExceptionsRequest
+	86, // 56: risknet.v1.IdentityChecksRequest.news:type_name -> risknet.v1.ExceptionsPart
+	87, // 57: risknet.v1.ExceptionsPart.groups:type_name -> risknet.v1.ExceptionGroup
+	96, // 58: risknet.v1.ExceptionsPart.scopes:type_name -> risknet.v1.Scope
+	96, // 59: risknet.v1.ExceptionGroup.scope:type_name -> risknet.v1.Scope
+	92, // 60: risknet.v1.CounterMemory.fills:type_name -> risknet.v1.CounterFills
+	93, // 61: risknet.v1.CounterFills.counters:type_name -> risknet.v1.CounterFill
+	0,  // 62: risknet.v1.Commands.Submit:input_type -> risknet.v1.SubmitRequest
+	4,  // 63: risknet.v1.Commands.Absent:input_type -> risknet.v1.AbsentRequest
+	7,  // 64: risknet.v1.Registry.Network:input_type -> risknet.v1.NetworkRequest
+	13, // 65: risknet.v1.Registry.Listings:input_type -> risknet.v1.ListingsRequest
+	22, // 66: risknet.v1.Registry.ExportListings:input_type -> risknet.v1.ExportListingsRequest
+	27, // 67: risknet.v1.Registry.FindListings:input_type -> risknet.v1.FindListingsRequest
+	29, // 68: risknet.v1.Registry.ListChanges:input_type -> risknet.v1.ListChangesRequest
+	32, // 69: risknet.v1.Registry.PreviewUndo:input_type -> risknet.v1.PreviewUndoRequest
+	23, // 70: risknet.v1.Registry.CompareReports:input_type -> risknet.v1.CompareReportsRequest
+	34, // 71: risknet.v1.Registry.RuleSets:input_type -> risknet.v1.RuleSetsRequest
+	39, // 72: risknet.v1.Registry.RuleSource:input_type -> risknet.v1.RuleSourceRequest
+	41, // 73: risknet.v1.Registry.Institutions:input_type -> risknet.v1.InstitutionsRequest
+	45, // 74: risknet.v1.Registry.Policy:input_type -> risknet.v1.PolicyRequest
+	47, // 75: risknet.v1.Registry.Lives:input_type -> risknet.v1.LivesRequest
+	55, // 76: risknet.v1.Registry.Protections:input_type -> risknet.v1.ProtectionsRequest
+	50, // 77: risknet.v1.Registry.InstitutionCodes:input_type -> risknet.v1.InstitutionCodesRequest
+	10, // 78: risknet.v1.Registry.Revocations:input_type -> risknet.v1.RevocationsRequest
+	58, // 79: risknet.v1.Tokens.Keyring:input_type -> risknet.v1.KeyringRequest
+	61, // 80: risknet.v1.Overrides.PutOverride:input_type -> risknet.v1.Override
+	61, // 81: risknet.v1.Overrides.RemoveOverride:input_type -> risknet.v1.Override
+	65, // 82: risknet.v1.Overrides.ListOverrides:input_type -> risknet.v1.OverridesRequest
+	65, // 83: risknet.v1.Overrides.ExportOverrides:input_type -> risknet.v1.OverridesRequest
+	84, // 84: risknet.v1.Overrides.CopyOverrides:input_type -> risknet.v1.ExceptionsRequest
+	63, // 85: risknet.v1.Overrides.PutOverrides:input_type -> risknet.v1.OverrideBatch
+	63, // 86: risknet.v1.Overrides.RemoveOverrides:input_type -> risknet.v1.OverrideBatch
+	67, // 87: risknet.v1.Cluster.NodeStatus:input_type -> risknet.v1.NodeStatusRequest
+	71, // 88: risknet.v1.Cluster.Status:input_type -> risknet.v1.StatusRequest
+	76, // 89: risknet.v1.Cluster.Backup:input_type -> risknet.v1.BackupRequest
+	78, // 90: risknet.v1.Cluster.ConfirmBackup:input_type -> risknet.v1.ConfirmBackupRequest
+	0,  // 91: risknet.v1.Peers.Forward:input_type -> risknet.v1.SubmitRequest
+	74, // 92: risknet.v1.Peers.ReadIndex:input_type -> risknet.v1.ReadIndexRequest
+	80, // 93: risknet.v1.Peers.Witness:input_type -> risknet.v1.WitnessRequest
+	82, // 94: risknet.v1.Peers.Chunk:input_type -> risknet.v1.ChunkRequest
+	88, // 95: risknet.v1.Peers.Cosign:input_type -> risknet.v1.CosignRequest
+	84, // 96: risknet.v1.Peers.Exceptions:input_type -> risknet.v1.ExceptionsRequest
+	85, // 97: risknet.v1.Peers.IdentityChecks:input_type -> risknet.v1.IdentityChecksRequest
+	1,  // 98: risknet.v1.Commands.Submit:output_type -> risknet.v1.Receipt
+	5,  // 99: risknet.v1.Commands.Absent:output_type -> risknet.v1.AbsentResponse
+	8,  // 100: risknet.v1.Registry.Network:output_type -> risknet.v1.NetworkResponse
+	15, // 101: risknet.v1.Registry.Listings:output_type -> risknet.v1.ListingsResponse
+	16, // 102: risknet.v1.Registry.ExportListings:output_type -> risknet.v1.Listing
+	28, // 103: risknet.v1.Registry.FindListings:output_type -> risknet.v1.FindListingsResponse
+	30, // 104: risknet.v1.Registry.ListChanges:output_type -> risknet.v1.ListChangesResponse
+	33, // 105: risknet.v1.Registry.PreviewUndo:output_type -> risknet.v1.PreviewUndoResponse
+	24, // 106: risknet.v1.Registry.CompareReports:output_type -> risknet.v1.CompareReportsResponse
+	35, // 107: risknet.v1.Registry.RuleSets:output_type -> risknet.v1.RuleSetsResponse
+	40, // 108: risknet.v1.Registry.RuleSource:output_type -> risknet.v1.RuleSourceResponse
+	42, // 109: risknet.v1.Registry.Institutions:output_type -> risknet.v1.InstitutionsResponse
+	46, // 110: risknet.v1.Registry.Policy:output_type -> risknet.v1.PolicyResponse
+	48, // 111: risknet.v1.Registry.Lives:output_type -> risknet.v1.LivesResponse
+	56, // 112: risknet.v1.Registry.Protections:output_type -> risknet.v1.ProtectionsResponse
+	51, // 113: risknet.v1.Registry.InstitutionCodes:output_type -> risknet.v1.InstitutionCodesResponse
+	11, // 114: risknet.v1.Registry.Revocations:output_type -> risknet.v1.RevocationsResponse
+	59, // 115: risknet.v1.Tokens.Keyring:output_type -> risknet.v1.KeyringResponse
+	66, // 116: risknet.v1.Overrides.PutOverride:output_type -> risknet.v1.OverridesResponse
+	66, // 117: risknet.v1.Overrides.RemoveOverride:output_type -> risknet.v1.OverridesResponse
+	66, // 118: risknet.v1.Overrides.ListOverrides:output_type -> risknet.v1.OverridesResponse
+	66, // 119: risknet.v1.Overrides.ExportOverrides:output_type -> risknet.v1.OverridesResponse
+	86, // 120: risknet.v1.Overrides.CopyOverrides:output_type -> risknet.v1.ExceptionsPart
+	64, // 121: risknet.v1.Overrides.PutOverrides:output_type -> risknet.v1.OverrideBatchResponse
+	64, // 122: risknet.v1.Overrides.RemoveOverrides:output_type -> risknet.v1.OverrideBatchResponse
+	68, // 123: risknet.v1.Cluster.NodeStatus:output_type -> risknet.v1.NodeStatusResponse
+	72, // 124: risknet.v1.Cluster.Status:output_type -> risknet.v1.StatusResponse
+	77, // 125: risknet.v1.Cluster.Backup:output_type -> risknet.v1.BackupPart
+	79, // 126: risknet.v1.Cluster.ConfirmBackup:output_type -> risknet.v1.ConfirmBackupResponse
+	3,  // 127: risknet.v1.Peers.Forward:output_type -> risknet.v1.ForwardAnswer
+	75, // 128: risknet.v1.Peers.ReadIndex:output_type -> risknet.v1.ReadIndexResponse
+	81, // 129: risknet.v1.Peers.Witness:output_type -> risknet.v1.WitnessResponse
+	83, // 130: risknet.v1.Peers.Chunk:output_type -> risknet.v1.ChunkResponse
+	89, // 131: risknet.v1.Peers.Cosign:output_type -> risknet.v1.CosignResponse
+	86, // 132: risknet.v1.Peers.Exceptions:output_type -> risknet.v1.ExceptionsPart
+	86, // 133: risknet.v1.Peers.IdentityChecks:output_type -> risknet.v1.ExceptionsPart
+	98, // [98:134] is the sub-list for method output_type
+	62, // [62:98] is the sub-list for method input_type
+	62, // [62:62] is the sub-list for extension type_name
+	62, // [62:62] is the sub-list for extension extendee
+	0,  // [0:62] is the sub-list for field type_name
 }
 
 func init() { file_risknet_v1_network_proto_init() }

@@ -3890,6 +3890,18 @@ func (m *KeyringResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i--
 		dAtA[i] = 0xc2
 	}
+	if len(m.ClosedKeys) > 0 {
+		for iNdEx := len(m.ClosedKeys) - 1; iNdEx >= 0; iNdEx-- {
+			size, err := m.ClosedKeys[iNdEx].MarshalToSizedBufferVT(dAtA[:i])
+			if err != nil {
+				return 0, err
+			}
+			i -= size
+			i = protohelpers.EncodeVarint(dAtA, i, uint64(size))
+			i--
+			dAtA[i] = 0x32
+		}
+	}
 	if m.AcceptsMarks {
 		i--
 		if m.AcceptsMarks {
@@ -7848,6 +7860,12 @@ func (m *KeyringResponse) SizeVT() (n int) {
 	}
 	if m.AcceptsMarks {
 		n += 2
+	}
+	if len(m.ClosedKeys) > 0 {
+		for _, e := range m.ClosedKeys {
+			l = e.SizeVT()
+			n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+		}
 	}
 	if m.InstitutionCodes != nil {
 		l = m.InstitutionCodes.SizeVT()
@@ -18806,6 +18824,40 @@ func (m *KeyringResponse) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.AcceptsMarks = bool(v != 0)
+		case 6:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field ClosedKeys", wireType)
+			}
+			var msglen int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				msglen |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			if msglen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + msglen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			m.ClosedKeys = append(m.ClosedKeys, &TokenKey{})
+			if err := m.ClosedKeys[len(m.ClosedKeys)-1].UnmarshalVT(dAtA[iNdEx:postIndex]); err != nil {
+				return err
+			}
+			iNdEx = postIndex
 		case 40:
 			if wireType != 2 {
 				return fmt.Errorf("proto: wrong wireType = %d for field InstitutionCodes", wireType)

@@ -16,8 +16,7 @@ var (
 	allowingWords = wordSet("trust trusted allow allowed permit 放行 信任 可信 允许 whitelist whitelisted allowlist 白名单 " +
 		"allow_always always_allow benign safe 加白 不拦截")
 	// passingWords are ambiguous outside a status column, as in spf=pass.
-	passingWords  = wordSet("pass accept")
-	blockingWords = wordSet("block blocked deny malicious 拦截")
+	passingWords = wordSet("pass accept")
 )
 
 // findUnreviewedColumns returns the columns whose meaning neither a field nor the user gives.

@@ -80,7 +80,7 @@ func (r *RowReader) isFilled(fields []string, names ...string) bool {
 	return false
 }
 
-// Warnings describes the values and keys that the reader did not understand, with personal numbers
+// Warnings describes the keys that the reader did not understand, with personal numbers
 // masked. Call it after the last row.
 func (r *RowReader) Warnings() (warnings []string) {
 	for _, text := range r.WarningTexts() {
@@ -91,9 +91,6 @@ func (r *RowReader) Warnings() (warnings []string) {
 
 // WarningTexts is like [RowReader.Warnings], but its texts can also be shown in Chinese.
 func (r *RowReader) WarningTexts() (warnings []i18n.Text) {
-	for _, values := range r.unknownStatuses.Texts() {
-		warnings = append(warnings, i18n.Textf("rows with these unknown status values were kept: %s", values))
-	}
 	if len(r.ignoredLateKeys) > 0 {
 		keys := mask.Text(strings.Join(slices.Sorted(slices.Values(r.ignoredLateKeys)), ", "))
 		warnings = append(warnings, i18n.Textf("keys that were ignored: %s; to use one, add --column NAME=FIELD", keys))

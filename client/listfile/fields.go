@@ -98,7 +98,7 @@ func (o *RowOptions) validateColumns() error {
 		if !slices.Contains(o.Fields, c.Field) && o.helperField(c.Field) != c.Field {
 			return problem.Errorf("column: %s=%s: %q is not a field; use one of %s", c.Name, c.Field, c.Field, strings.Join(o.Fields, ", "))
 		}
-		if mapped[c.Field] && !o.Repeat {
+		if mapped[c.Field] && !o.Repeat && c.Field != helperStatus {
 			return problem.Errorf("column: the field %s is mapped twice; remove one mapping", c.Field)
 		}
 		mapped[c.Field] = true

@@ -29,6 +29,7 @@ func (r *RowReader) readKeys(o *RowOptions) error {
 		return err
 	}
 	keysInFile := slices.Clone(titles)
+	r.keysInFile = keysInFile
 	mapsTo := func(field string) func(string) bool {
 		return func(key string) bool { return o.field(key) == field }
 	}
@@ -85,6 +86,12 @@ func (r *RowReader) readKeys(o *RowOptions) error {
 		return err
 	}
 	return r.adjustKind(o, keysInFile)
+}
+
+// columnsInFile omits the columns that JSON without mappings has only because a later line may use them.
+func (r *RowReader) columnsInFile() []Column {
+	isAbsent := func(c Column) bool { return r.isUnmappedJSON && !slices.Contains(r.keysInFile, c.Name) }
+	return slices.DeleteFunc(slices.Clone(r.Columns), isAbsent)
 }
 
 // isUnitOrZone reports whether key specifies the amount unit or the time zone.
@@ -155,10 +162,9 @@ func (r *RowReader) readObject(row *Row, text string) (keep bool) {
 		}
 		cellAt := func(col int) string { return fields[col] }
 		if keep = r.fillRow(row, cellAt); keep && r.isBlacklist {
-			keys := slices.Concat(r.layout.titles, r.Unused)
-			r.watchNoticeRow(row, keys, func(i int) string {
-				text, _ := scalarText(object[keys[i]])
-				return text
+			r.watchRemoval(row, func() []string {
+				remarks := slices.DeleteFunc([]string{"note", "note_zh"}, func(key string) bool { return object[key] == nil || r.options.isLeftOut(key) })
+				return slices.Concat(r.titlesOnce(), remarks, r.ignoredLateKeys)
 			})
 		}
 		r.setRowZone(row, cellAt)

@@ -1,6 +1,7 @@
 package listfile
 
 import (
+	"maps"
 	"slices"
 	"strings"
 )
@@ -8,14 +9,18 @@ import (
 // noField is the field in a mapping that leaves a column out: --column NAME=-.
 const noField = "-"
 
-// separateLeftOut moves the mappings to noField from o.Columns to o.leftOut.
+// separateLeftOut moves the mappings to noField from o.Columns to o.leftOut, and those of status words to o.statuses.
 func (o *RowOptions) separateLeftOut() {
-	mappings := o.Columns
-	o.Columns, o.leftOut = nil, slices.Clone(o.leftOut)
+	mappings, statuses := o.Columns, map[string]rowStatus{}
+	maps.Copy(statuses, o.statuses)
+	o.Columns, o.leftOut, o.statuses = nil, slices.Clone(o.leftOut), statuses
 	for _, c := range mappings {
-		if c.Field == noField {
+		switch status, isStatus := statusesByField[c.Field]; {
+		case c.Field == noField:
 			o.leftOut = append(o.leftOut, c.Name)
-		} else {
+		case isStatus && slices.Contains(o.Fields, "delisted"):
+			statuses[cellWord(c.Name)] = status
+		default:
 			o.Columns = append(o.Columns, c)
 		}
 	}

@@ -76,7 +76,7 @@ type identifierColumns struct {
 func (r *RowReader) groupByRole(titles []string, o *RowOptions) (columns identifierColumns) {
 	titlesInFile := r.existingTitles(titles)
 	for col, title := range titles {
-		if !slices.Contains(titlesInFile, title) {
+		if r.isUnmappedJSON && !slices.Contains(titlesInFile, title) {
 			continue
 		}
 		role, rest := splitRole(title)

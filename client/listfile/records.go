@@ -47,8 +47,8 @@ func (r *RowReader) readRecord() (row Row, keep bool, err error) {
 	if row.err != nil {
 		return row, true, nil
 	}
-	if keep = r.fillRow(&row, cellAt); keep {
-		r.watchNoticeRow(&row, r.layout.titles, cellAt)
+	if keep = r.fillRow(&row, cellAt); keep && r.isBlacklist {
+		r.watchRemoval(&row, r.titlesOnce)
 	}
 	r.setRowZone(&row, cellAt)
 	if r.lines.rows != nil && r.lines.rows.book.countsFrom1904 {

@@ -145,8 +145,7 @@ func (r *RowReader) openOtherSheets(o RowOptions) error {
 				problem.Remedy("read each sheet separately with --sheet NAME", "read each sheet separately by naming it under “Worksheet”"))
 		}
 		rows.skipCounts = r.skipCounts
-		rows.unknownStatuses = r.unknownStatuses
-		rows.notice = r.notice
+		rows.removals = r.removals
 		r.laterSheets = append(r.laterSheets, sheet)
 		r.OtherSheets = slices.DeleteFunc(r.OtherSheets, func(other string) bool { return other == name })
 	}

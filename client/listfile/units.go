@@ -160,26 +160,28 @@ func (r *RowReader) findUnit(lines []string, header int, titles []string) error 
 	if !r.unit.isMissing {
 		return nil
 	}
+	var records [][]string
+	var remarks []string
+	for _, text := range lines[min(header+1, len(lines)):] {
+		if cells := Cells(text, r.lines.separator); isRemarkOnly(cells) {
+			remarks = append(remarks, text)
+		} else {
+			records = append(records, cells)
+		}
+	}
+	if err := r.refuseScaledUnitInLines(remarks); err != nil {
+		return err
+	}
 	units := []string{r.findUnitColumn(titles, func(col int) string {
-		for _, text := range lines[min(header+1, len(lines)):] {
-			if cells := Cells(text, r.lines.separator); col < len(cells) &&
-				!isRemarkOnly(cells) &&
-				normaliseUnitCell(cells[col]) != "" {
+		for _, cells := range records {
+			if col < len(cells) && cells[col] != "" && normaliseUnitCell(cells[col]) != "" {
 				return cells[col]
 			}
 		}
 		return ""
 	})}
-	for _, text := range lines[:header] {
+	for _, text := range slices.Concat(lines[:header], remarks) {
 		units = append(units, parseUnit(text))
-	}
-	for _, text := range lines[min(header+1, len(lines)):] {
-		if cells := Cells(text, r.lines.separator); isRemarkOnly(cells) {
-			if err := r.refuseScaledUnitInLines([]string{text}); err != nil {
-				return err
-			}
-			units = append(units, parseUnit(text))
-		}
 	}
 	for _, unit := range units {
 		switch {

@@ -276,8 +276,10 @@ func (r *RowReader) findZone(titles, linesAbove []string) error {
 		}
 	}
 	for col, title := range titles {
-		unusedIndex := slices.Index(r.Unused, title)
-		if unusedIndex >= 0 && declared.column < 0 && zoneTitlePattern.MatchString(NormaliseTitle(title)) {
+		if declared.column >= 0 || !zoneTitlePattern.MatchString(NormaliseTitle(title)) {
+			continue
+		}
+		if unusedIndex := slices.Index(r.Unused, title); unusedIndex >= 0 {
 			declared.column = col
 			if r.lines.rows != nil {
 				r.lines.rows.width = max(r.lines.rows.width, col+1)

@@ -8,10 +8,8 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/risknet/risknet/api/listing"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/i18n"
-	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/internal/textform"
 	"github.com/risknet/risknet/risk"
 )
@@ -31,9 +29,6 @@ func (e *Explainer) explainSettings(ctx context.Context, effect *Effect, params 
 		_, err := VerifyNoExceptionIsLost(ctx, e.node, nil)
 		effect.addHarm(err)
 		effect.addHarm(VerifyNoListingInEpoch(ctx, e.node, e.openings, uint32(p.Epoch))) // e.openings supplies the institutions' names
-		warnings, err := listing.ClearingWarnings(ctx, e.node, uint32(p.Epoch), wallclock.Now())
-		effect.Warnings = append(effect.Warnings, warnings...)
-		effect.addHarm(err)
 	case *risk.RaiseProtocol:
 		effect.addEffect("raises the network from protocol %d to %d: nodes that do not support the new protocol will stop, and the change cannot be undone", max(e.network.Protocol+1, p.Version)-1, p.Version) // a draft can have several steps
 		effect.addHarm(VerifyNodesSupportProtocol(ctx, e.node, p.Version))

@@ -39,7 +39,9 @@ type Import struct {
 	NamesOwnPayees bool
 	// IsConfirmed says that the list is right, even if it is unusual.
 	IsConfirmed bool
-	DryRun      bool
+	// IsAttended says that a person agrees to the plan's warnings before it is applied.
+	IsAttended bool
+	DryRun     bool
 	// IsOffline lets a dry run do without a node. If one is usable, the dry run is not offline after all.
 	IsOffline bool
 }
@@ -98,7 +100,13 @@ func (r Import) Plan(ctx context.Context, node ImportNode) (*ImportPlan, error) 
 	}
 	p.warnOfIgnoredColumns()
 	p.warnOfPayers(ctx)
-	return p, p.readAhead(ctx)
+	if err := p.readAhead(ctx); err != nil {
+		return p, err
+	}
+	if r.IsAttended {
+		p.Warnings.confirmVerdictColumns(p.Rows)
+	}
+	return p, nil
 }
 
 func (r *Import) validate() error {
@@ -198,8 +206,6 @@ type ImportResult struct {
 	// HeldBack says why entries that are no longer in the file have not ended. If the size guard is the
 	// reason, nothing has changed. Otherwise the rest of the import is done.
 	HeldBack error
-	// InboxEntry is the id of the entry about an unusual list that nobody has confirmed.
-	InboxEntry string
 	// OwnList is set after an import with OnlyHere. Along with an error, it is the interim block of a
 	// report that the network has not confirmed.
 	OwnList *OwnListResult
@@ -212,7 +218,9 @@ func (p *ImportPlan) Apply(ctx context.Context, author *client.Author, watcher I
 	}
 	importer := p.newImporter(watcher)
 	if p.request.OnlyHere {
-		return p.applyOnlyHere(ctx, importer)
+		result, err := p.applyOnlyHere(ctx, importer)
+		p.recordComparison(ctx, &result)
+		return result, err
 	}
 	if !p.request.DryRun {
 		importer.To = author

@@ -148,6 +148,13 @@ func (p *ImportPlan) readAhead(ctx context.Context) (err error) {
 			return err
 		}
 	}
+	if p.Rows.HasDelistingDates() {
+		rows, err := reopen()
+		if err != nil {
+			return err
+		}
+		in.Options.HasUndatedRow = rows.HasUndatedRow()
+	}
 	if p.Rows, err = reopen(); err != nil {
 		return err
 	}

@@ -46,7 +46,7 @@ func (p *ImportPlan) compareWithPayments(ctx context.Context, open func() (*clie
 	err := p.prepareWithNode(ctx, importer)
 	if p.request.OnlyHere {
 		// The shared list of this name is another one, and what is listed there is not denied yet.
-		importer.Source, importer.Reporter = "", risk.ID{}
+		importer.Source, importer.Reporter = "only-here/"+importer.Source, risk.ID{}
 	}
 	var forecast *client.ImportForecast
 	if err == nil {
@@ -95,10 +95,10 @@ func (p *ImportPlan) unusualText() i18n.Text {
 	return i18n.Textf("%s, which is unusual for this list", p.paidText())
 }
 
-// refuseUnusualList stops an import that nobody has confirmed, if the institution's nodes are set to that.
+// refuseUnusualList stops an import that nobody has confirmed.
 func (p *ImportPlan) refuseUnusualList() error {
 	f := p.Payments
-	if f == nil || !f.IsUnusual || !f.BlocksUnattendedImports || p.request.IsConfirmed || p.request.DryRun {
+	if f == nil || !f.IsUnusual || p.request.IsConfirmed || p.request.DryRun {
 		return nil
 	}
 	return problem.Errorf("import: %s, so nothing was sent; %s", p.unusualText(),
@@ -108,14 +108,12 @@ func (p *ImportPlan) refuseUnusualList() error {
 // recordComparison makes the import a baseline for later ones, even if it was interrupted.
 func (p *ImportPlan) recordComparison(ctx context.Context, result *ImportResult) {
 	node, isWhole := p.node.(*client.Client)
-	if !isWhole || p.Payments == nil || result.Size == 0 {
+	if !isWhole || p.Payments == nil || result.Size == 0 && result.OwnList == nil {
 		return
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), recordTimeout)
 	defer cancel()
-	var err error
-	result.InboxEntry, err = node.RecordImport(ctx, p.Payments, result.From, result.Size, p.request.IsConfirmed)
-	if err != nil {
+	if err := node.RecordImport(ctx, p.Payments); err != nil {
 		result.Warnings.add(WarnNotCompared, i18n.Textf(
 			"your nodes did not record this import, so later imports of the list will not be compared with this one: %v", CauseText(err)))
 	}

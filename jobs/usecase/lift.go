@@ -25,6 +25,8 @@ type Lift struct {
 	Identifier string
 	// File takes the place of Identifier. It has identifiers, or is a table with removed rows.
 	File *Input
+	// IsAttended says that a person agrees to the plan's warnings before it is applied.
+	IsAttended bool
 	// IDs may name listings of other institutions, if the hub lifts them.
 	IDs []risk.ListingID
 	// AreOwn says that the caller's records have the IDs as its own reports, so no node is asked for them.

@@ -55,7 +55,9 @@ func readRemovals(in Input, template client.Report) (removals []removal, rows *c
 		if err != nil {
 			return nil, nil, problem.Errorf("read line %d: %w", rows.LineOf(row), err)
 		}
-		removals = append(removals, parseRemoval(template, rows.Columns, row))
+		removed := parseRemoval(template, rows.Columns, row)
+		removed.err = cmp.Or(removed.err, row.RefuseRemoval())
+		removals = append(removals, removed)
 	}
 }
 
@@ -105,6 +107,12 @@ func (r Lift) selectRemoved(ctx context.Context, node listingFinder, plan *LiftP
 	if err != nil {
 		return err
 	}
+	if r.IsAttended {
+		plan.Warnings.confirmVerdictColumns(rows)
+	}
+	if err := rows.RefuseVerdictColumns(); err != nil {
+		return err
+	}
 	plan.Rows, plan.Removed = rows, removedSubjects(removals)
 	isSelected := map[string]bool{}
 	var kept []string
@@ -146,8 +154,7 @@ func (p *LiftPlan) skip(line int, value string, reason error, listings ...*apiv1
 	p.Skipped = append(p.Skipped, skipped)
 }
 
-// readNotice returns the removals of the file. It fails if they may be on another sheet, or if some rows may not be
-// removals.
+// readNotice returns the removals of the file. It fails if they may be on another sheet.
 func (r Lift) readNotice(now time.Time) ([]removal, *client.RowReader, error) {
 	removals, rows, err := readRemovals(*r.File, client.NewReport(r.Kind, now))
 	if err != nil {
@@ -165,7 +172,17 @@ func (r Lift) readNotice(now time.Time) ([]removal, *client.RowReader, error) {
 			removals[i].err = problem.Errorf("another row of the file still lists it")
 		}
 	}
-	return removals, rows, rows.RefuseMixedNotice()
+	return removals, rows, nil
+}
+
+// WarnVerdictColumns names the columns that could refuse a removal.
+const WarnVerdictColumns WarningKind = "verdict columns"
+
+// confirmVerdictColumns leaves it to the person who reads the warnings whether those columns matter.
+func (w *Warnings) confirmVerdictColumns(rows *client.RowReader) {
+	if text, hasAny := rows.ConfirmVerdictColumns(); hasAny {
+		w.add(WarnVerdictColumns, text)
+	}
 }
 
 // subjectsOfOtherRows returns the normalized identifiers of the rows that are not removals. A list's history can

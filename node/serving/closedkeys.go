@@ -24,6 +24,7 @@ func (k *Keys) loadClosed(state *KeyState, network *risk.Network) error {
 			break
 		}
 		state.closed = append(state.closed, rings[i].ForProtocol(network.Protocol).WithCodes(state.codes))
+		state.closedKeys = append(state.closedKeys, k.secrets[i])
 	}
 	return nil
 }

@@ -19,6 +19,9 @@ func (k *Keys) Keyring(st *store.Store, isOwn bool) (*apiv1.KeyringResponse, err
 	for _, key := range state.keys {
 		keyring.Keys = append(keyring.Keys, &apiv1.TokenKey{Epoch: uint32(key.Epoch), Secret: key.Secret[:]})
 	}
+	for _, key := range state.closedKeys {
+		keyring.ClosedKeys = append(keyring.ClosedKeys, &apiv1.TokenKey{Epoch: uint32(key.Epoch), Secret: key.Secret[:]})
+	}
 	network, err := st.Network()
 	if err != nil {
 		return nil, err

@@ -22,6 +22,9 @@ import (
 type Codes struct {
 	isComplete bool
 	names      [risk.Kinds]map[string]institutionName
+	// withoutZeros has the numeric codes without the leading zeros that a spreadsheet removes. An entry has no
+	// institution if several would fit.
+	withoutZeros [risk.Kinds]map[string]institutionName
 }
 
 type institutionName struct {
@@ -64,13 +67,14 @@ func NewCodes(directory *risk.InstitutionCodes, now int64) *Codes {
 
 func (c *Codes) add(kind risk.Kind, entry *risk.InstitutionCodeEntry, now int64) {
 	if c.names[kind] == nil {
-		c.names[kind] = map[string]institutionName{}
+		c.names[kind], c.withoutZeros[kind] = map[string]institutionName{}, map[string]institutionName{}
 	}
 	inst, isRetired := &institution{}, entry.Names[0].RetiredAt != 0
 	for i, name := range entry.Names {
 		if i == 0 || name.NeedsLookupAt(now) {
 			inst.names = append(inst.names, name.Name)
 			c.names[kind][name.Name] = institutionName{inst, isRetired || name.RetiredAt != 0}
+			c.addWithoutZeros(kind, name.Name)
 		}
 	}
 	for _, name := range inst.names { // a BIC is also written with the branch code XXX
@@ -83,6 +87,17 @@ func (c *Codes) add(kind risk.Kind, entry *risk.InstitutionCodeEntry, now int64)
 			inst.names = append(inst.names, longBIC)
 		}
 	}
+}
+
+func (c *Codes) addWithoutZeros(kind risk.Kind, code string) {
+	short, name := strings.TrimLeft(code, "0"), c.names[kind][code]
+	if short == code || !isDigits(code) || kind == risk.KindAccount && sharedClearingNumbers[short] {
+		return
+	}
+	if other, exists := c.withoutZeros[kind][short]; exists && other.institution != name.institution {
+		name = institutionName{}
+	}
+	c.withoutZeros[kind][short] = name
 }
 
 // headOfficeBranch is the optional branch code that denotes the head office in an 11-character BIC (ISO
@@ -106,6 +121,9 @@ func (c *Codes) find(kind risk.Kind, value string) (name institutionName, codeEn
 	}
 	code := value[:codeEnd]
 	name, known := c.names[kind][code]
+	if !known {
+		name, known = c.withoutZeros[kind][strings.TrimLeft(code, "0")]
+	}
 	switch {
 	case known || kind != risk.KindAccount:
 	case len(code) == cnapsDigits && isDigits(code):
@@ -135,7 +153,7 @@ func (c *Codes) Canonical(kind risk.Kind, value string) string {
 
 // AppendAliases appends to dst the other spellings under which a normalised value may be listed.
 // There is one spelling for each name of the institution except the main code, including retired
-// names. If the value begins with a branch code, AppendAliases also appends the value itself.
+// names. If the value's code is none of these, as with a branch code, it also appends the value itself.
 func (c *Codes) AppendAliases(dst []string, kind risk.Kind, value string) []string {
 	name, codeEnd := c.find(kind, value)
 	if name.institution == nil {

@@ -47,7 +47,7 @@ func (s *Service) JudgeImport(ctx context.Context, counts *apiv1.ImportShare) (*
 	if err != nil {
 		return nil, err
 	}
-	resp := &apiv1.JudgeImportResponse{Unusual: isUnusual(counts, baseline), Stop: s.Config.Imports.Stop}
+	resp := &apiv1.JudgeImportResponse{Unusual: isUnusual(counts, baseline), Stop: true}
 	for _, previous := range baseline {
 		resp.Largest = max(resp.Largest, previous.Subjects)
 	}

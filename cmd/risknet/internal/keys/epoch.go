@@ -11,13 +11,11 @@ import (
 	"github.com/jedib0t/go-pretty/v6/table"
 	"github.com/spf13/cobra"
 
-	"github.com/risknet/risknet/api/listing"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/client/admin"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/durable"
-	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/jobs/explain"
 	"github.com/risknet/risknet/node"
 	"github.com/risknet/risknet/node/serving"
@@ -228,9 +226,6 @@ The next import then reports suspended, disputed and capped subjects again, with
 			if err != nil || *anyway {
 				return err
 			}
-			if err := warnOfClearings(cmd, c, uint32(epoch)); err != nil {
-				return err
-			}
 			if err := verifyNoExceptionIsLost(cmd, c, *ignoredNodes); err != nil {
 				return err
 			}
@@ -366,14 +361,6 @@ func lostExceptionsText(acceptsLoss bool, ignoredNodes []string) string {
 			strings.Join(ignoredNodes, ", "))
 	}
 	return ""
-}
-
-func warnOfClearings(cmd *cobra.Command, c *client.Client, epoch uint32) error {
-	warnings, err := listing.ClearingWarnings(cmd.Context(), c, epoch, wallclock.Now())
-	for _, warning := range warnings {
-		cli.Note(cmd, "warning: %s", warning)
-	}
-	return err
 }
 
 // verifyNoListingIsLost returns an error if listings or protections are still hashed with the epoch's key.

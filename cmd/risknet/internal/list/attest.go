@@ -297,7 +297,7 @@ func addInspections(cmd *cobra.Command, o *attestOptions) error {
 		}); err != nil {
 			return err
 		}
-		return allRejectedError(result, rejects)
+		return rejectedError(result, 0, rejects)
 	})
 }
 

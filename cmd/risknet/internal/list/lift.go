@@ -49,8 +49,8 @@ If the identifier has other listings, its terminations stay in force.
 With --kind, --file takes one identifier per line, or a table such as a notice of removal. If the
 table has a status or a date of removal, only its removed rows count. The command skips subjects
 that are under a complaint or on several of your lists, terminations, and listings that are newer
-than the removal. It refuses a table whose rows have different verdicts. It shows a preview, and
-needs a confirmation or --yes.
+than the removal. It shows a preview, and needs a confirmation or --yes. With --yes, it refuses a
+table with a column that could hold a verdict, such as a remark, until --column accounts for it.
 
 When run interactively, the command asks for confirmation if it would lift more than 20 listings, if
 your listings of the identifier come from several imports, or if your other listings would then no
@@ -83,7 +83,7 @@ cannot be restored, and the network rejects the same report from then on.
 }
 
 func (o *liftOptions) readRequest(cmd *cobra.Command, args []string) (request usecase.Lift, err error) {
-	request = usecase.Lift{Alone: o.keepRestOfCase, Note: o.note}
+	request = usecase.Lift{Alone: o.keepRestOfCase, Note: o.note, IsAttended: isAttended(o.yes)}
 	if request.Reason, err = risk.ParseLiftReason(o.reason); err != nil {
 		return request, problem.Usage.Wrap(err)
 	}
