@@ -73,7 +73,9 @@ func TestRiskTypeTableIsResolved(t *testing.T) {
 		wantError     string // expected import error or reject reason
 		wantAmbiguous int    // number of ambiguous records
 	}{
-		"no prompt is configured": {text: "card,code\n" + card + ",04\n", listings: "card 4 suspect deny", wantAmbiguous: 1},
+		"no prompt is configured":                 {text: "card,code\n" + card + ",09\n", listings: "card 9 suspect deny", wantAmbiguous: 1},
+		"no prompt, and a victim's code":          {text: "card,phone,code\n" + card + ",13800138000,04\n", wantError: "may describe a victim"},
+		"no prompt, and a victim among merchants": {text: "merchant,card,code\n0102/A,,04\n," + card + ",04\n", listings: "merchant 4 suspect deny", wantError: "may describe a victim"},
 		"the user does not answer": {answer: "nothing", text: "card,code\n" + card + ",04\n",
 			wantError: "04 is Selling stolen goods or transferring illicit funds (销赃或协助转移赃款) for merchants, and Lost or stolen card (victim) (失窃卡（受害人信息）) for persons"},
 		"the user does not answer about the third row": {answer: "nothing", text: "card,phone,code\n" + card + ",,赌博\n,13800138000,\n,13800138001,9\n", wantError: "specify whether the list uses merchant or person risk types"},
@@ -113,7 +115,7 @@ func TestRiskTypeTableIsResolved(t *testing.T) {
 		}
 		ambiguous := 0
 		if got.AmbiguousCodes != nil {
-			ambiguous = got.AmbiguousCodes.Records[4]
+			ambiguous = got.AmbiguousCodes.Records[9]
 		}
 		if ambiguous != c.wantAmbiguous {
 			t.Errorf("%s: got %d ambiguous records, want %d", name, ambiguous, c.wantAmbiguous)
@@ -127,7 +129,7 @@ func TestSyncEndsListingsOfOtherRiskTable(t *testing.T) {
 	for _, c := range []struct {
 		table risk.CodeTable
 		want  string
-	}{{0, "4"}, {risk.PersonTable, "1004"}} {
+	}{{risk.MerchantTable, "4"}, {risk.PersonTable, "1004"}} {
 		report := client.NewReport(0, time.Now())
 		report.CodeTable = c.table
 		rows, err := report.OpenRows(strings.NewReader("card,code\n6222021234567890128,04\n"), time.Now(), client.RowOptions{Format: client.FormatCSV})

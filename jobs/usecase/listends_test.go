@@ -59,6 +59,14 @@ func (l *lister) sync(name string, lines ...string) usecase.Import {
 	return request
 }
 
+// withVerdicts has the column 审核结果 read as a status.
+func withVerdicts(request usecase.Import) usecase.Import {
+	request.Input.Options.Columns = []client.Column{
+		{Name: "审核结果", Field: "state"}, {Name: "通过", Field: "state:removed"}, {Name: "不通过", Field: "state:listed"}, {Name: "移出日期", Field: "delisted"},
+	}
+	return request
+}
+
 func (l *lister) apply(request usecase.Import) usecase.ImportResult {
 	l.t.Helper()
 	return applyImport(l.t, l.c, l.author, request)
@@ -263,6 +271,7 @@ func (m *listModel) playFile(l *lister, random *rand.Rand) {
 	}
 	request := l.file(list, lines...)
 	request.Sync, request.Anyway, request.Input.Options.Format = file.isSync, true, client.FormatCSV
+	request.Input.Options.Columns = []client.Column{{Name: "note", Field: "note"}} // it holds no verdict
 	request.Input.ModTime = time.Now().Add(time.Duration(l.files) * time.Millisecond) // after any extension
 	if file.isOld {
 		request.Input.ModTime = l.now.Add(-2 * time.Hour)
@@ -556,7 +565,16 @@ func TestNoticeLiftsOnlyItsRemovals(t *testing.T) {
 	l.lift("merchant,delisted", "0102/GOES,"+l.inDays(-1), "0102/STAYS,"+l.inDays(-9), "0102/STAYS,")
 	l.want("0102/GOES")
 	l.want("0102/STAYS", defaultDays)
-	l.lift("商户号,商户名称,解除原因", "0102/STAYS,某某便利店,已整改", "0102/OTHER,某某超市,误报")
+	input := l.file("notice.csv", "商户号,商户名称,解除原因", "0102/STAYS,某某便利店,已整改").Input
+	request := usecase.Lift{Kind: risk.KindMerchant, File: &input, Reason: risk.LiftWithdrawn}
+	if _, err := request.Plan(t.Context(), l.c); problem.FieldOf(err) != "column" {
+		t.Errorf("a script may lift beside a remark: %v", err)
+	}
+	request.IsAttended = true
+	if plan, err := request.Plan(t.Context(), l.c); err != nil || len(plan.IDs) != 1 || !plan.Warnings.Has(usecase.WarnVerdictColumns) {
+		t.Errorf("a person gets %+v, %v", plan, err)
+	}
+	l.lift("商户号,商户名称", "0102/STAYS,某某便利店", "0102/OTHER,某某超市")
 	l.want("0102/STAYS")
 }
 
@@ -587,9 +605,9 @@ func TestARefusedRemovalLeavesItsListing(t *testing.T) {
 		want  client.Changes
 	}{
 		{[]string{"商户号,审核结果,移出日期", "0102/GRANTED,通过," + past, "0102/REFUSED,不通过," + past}, client.Changes{}},
-		{[]string{"商户号,审核结果,移出日期", "0102/GRANTED,通过," + soon, "0102/REFUSED,不通过," + soon}, client.Changes{EndingEarlier: 1, Rejected: 1}},
-		{[]string{"商户号,手机号,结论,移出日期", "0102/REFUSED,13800138000,不成立," + soon, "0102/GRANTED,,成立," + soon}, client.Changes{Unchanged: 1, Rejected: 1}},
-		{[]string{"商户号,结论,移出日期", "0102/REFUSED,不成立," + past, "0102/GRANTED,成立," + soon}, client.Changes{Unchanged: 1}},
+		{[]string{"商户号,审核结果,移出日期", "0102/GRANTED,通过," + soon, "0102/REFUSED,," + soon}, client.Changes{Rejected: 2}},
+		{[]string{"商户号,手机号,结论,移出日期", "0102/REFUSED,13800138000,不成立," + soon, "0102/GRANTED,,成立," + soon}, client.Changes{Rejected: 2}},
+		{[]string{"商户号,结论,移出日期", "0102/REFUSED,不成立," + past, "0102/GRANTED,成立," + soon}, client.Changes{Rejected: 1}},
 		{[]string{"商户号,是否同意,移出日期", "0102/REFUSED,否," + soon}, client.Changes{Rejected: 1}},
 		{[]string{`{"merchant":"0102/REFUSED","verdict":"rejected","delisted":"` + soon + `"}`}, client.Changes{Rejected: 1}},
 	} {
@@ -599,7 +617,12 @@ func TestARefusedRemovalLeavesItsListing(t *testing.T) {
 		}
 		l.want("0102/REFUSED", defaultDays)
 	}
+	l.want("0102/GRANTED", defaultDays)
+	attended := l.file("fraud.csv", "商户号,审核结果,移出日期", "0102/GRANTED,通过,"+soon, "0102/UNLISTED,通过,"+soon)
+	attended.IsAttended = true
+	l.wantChanges(l.applyAsPreviewed(attended), client.Changes{EndingEarlier: 1, Rejected: 1})
 	l.want("0102/GRANTED", 3)
+	l.want("0102/UNLISTED")
 	l.wantChanges(l.applyAsPreviewed(l.sync("fraud.csv", "商户号,手机号,是否解除,移出日期",
 		"0102/GRANTED,,是,"+past, "0102/REFUSED,13800138000,否,"+past, "0102/NEW,,否,")), client.Changes{New: 1, Lifted: 1})
 	l.want("0102/REFUSED", defaultDays)
@@ -654,11 +677,12 @@ func TestAFutureDateOfRemovalKeepsARefusedEntryOfAnOwnList(t *testing.T) {
 	t.Parallel()
 	l := newLister(t, startNetwork(t, 1), "hub")
 	for _, step := range []struct {
-		verdict    string
-		days       int
-		isHeldBack bool // so the earlier import stays in force
-	}{{"不通过", 20, false}, {"不通过", 20, false}, {"不通过", 3, true}, {"不通过", 3, true}, {"通过", 3, false}} {
-		request := l.sync("own.csv", "商户号,审核结果,移出日期", "0102/A,通过,"+l.inDays(20), "0102/B,"+step.verdict+","+l.inDays(step.days))
+		isConfirmed bool
+		days        int
+		isHeldBack  bool // so the earlier import stays in force
+	}{{false, 20, false}, {false, 20, false}, {false, 3, true}, {false, 3, true}, {true, 3, false}} {
+		request := l.sync("own.csv", "商户号,审核结果,移出日期", "0102/A,,", "0102/B,不通过,"+l.inDays(step.days))
+		request.IsAttended = step.isConfirmed
 		request.Here, request.OnlyHere = new(risk.Deny), true
 		result := l.apply(request)
 		lists, err := l.c.OwnLists(t.Context())
@@ -673,13 +697,13 @@ func TestASyncOfAnOwnListKeepsOnlyTheRefusedEntry(t *testing.T) {
 	t.Parallel()
 	l := newLister(t, startNetwork(t, 1), "hub")
 	apply := func(rows ...string) error {
-		request := l.sync("own.csv", append([]string{"商户号,申诉结果,移出日期", "0102/STAYS,,"}, rows...)...)
+		request := withVerdicts(l.sync("own.csv", append([]string{"商户号,审核结果,移出日期", "0102/STAYS,,"}, rows...)...))
 		request.Here, request.OnlyHere = new(risk.Deny), true
 		return l.apply(request).HeldBack
 	}
 	must(t, apply("0102/REFUSED,,", "0102/GRANTED,,", "0102/DROPPED,,"))
 	for range 2 {
-		if err := apply("0102/REFUSED,驳回,"+l.inDays(-1), "0102/GRANTED,通过,"+l.inDays(-1)); problem.FieldOf(err) != "column" {
+		if err := apply("0102/REFUSED,不通过,"+l.inDays(-1), "0102/GRANTED,通过,"+l.inDays(-1)); problem.FieldOf(err) != "column" {
 			t.Errorf("the refused removal has the error %v", err)
 		}
 		for merchant, want := range map[string]bool{"STAYS": true, "REFUSED": true, "GRANTED": false, "DROPPED": false} {
@@ -700,7 +724,7 @@ func TestAPlannedRemovalPassesWithAnOutdatedStatus(t *testing.T) {
 	l.want("0102/PLANNED")
 }
 
-// A list may give every subject a planned date of removal, and say why or how it was punished.
+// A list may give every subject a planned date of removal, once the user has mapped that column.
 func TestAListWithPlannedRemovalsIsNoNotice(t *testing.T) {
 	t.Parallel()
 	l := newLister(t, startNetwork(t, 1), "hub")
@@ -708,16 +732,22 @@ func TestAListWithPlannedRemovalsIsNoNotice(t *testing.T) {
 	for i := range 150 { // more than are looked up one by one
 		lines = append(lines, fmt.Sprintf("0102/SHOP%d,不通过,%s,%s", i, []string{"冻结", "关停"}[i%2], l.inDays(20)))
 	}
+	var columns []client.Column
 	apply := func(want client.Changes) error {
 		t.Helper()
-		result := l.applyAsPreviewed(l.sync("refused.csv", lines...))
+		request := l.sync("refused.csv", lines...)
+		request.Input.Options.Columns = columns
+		result := l.applyAsPreviewed(request)
 		l.wantChanges(result, want)
 		return result.HeldBack
 	}
+	must(t, apply(client.Changes{Rejected: 151}))
+	columns = []client.Column{{Name: "移出日期", Field: "delisted"}}
 	must(t, apply(client.Changes{New: 151}))
+	columns = nil
 	must(t, apply(client.Changes{Unchanged: 151}))
-	lines[2], lines = "0102/APPEALED,,冻结,"+l.inDays(3), lines[:len(lines)-1]
-	must(t, apply(client.Changes{Unchanged: 149, EndingEarlier: 1, Lifted: 1}))
+	lines = lines[:len(lines)-1]
+	must(t, apply(client.Changes{Unchanged: 150, Lifted: 1}))
 	lines[len(lines)-1] = "0102/SHOP148,不通过,冻结," + l.inDays(3)
 	if err := apply(client.Changes{Unchanged: 149, Rejected: 1}); problem.FieldOf(err) != "column" {
 		t.Errorf("the refused removal has the error %v", err)
@@ -731,7 +761,7 @@ func TestAnImportLiftsOnlyWhatItsNoticeClears(t *testing.T) {
 	day := func(days int) string { return l.now.AddDate(0, 0, days).Format(time.DateOnly) }
 	l.apply(l.file("fraud.csv", "merchant,phone,occurred_to", "0102/GRANTED,,", "0102/REFUSED,,", "0102/LATER,13800138000,", "0102/FRAUD,,"+day(-1)))
 
-	result := l.applyAsPreviewed(l.file("fraud.csv", "商户号,审核结果,移出日期", "0102/GRANTED,通过,"+day(0), "0102/REFUSED,不通过,"+day(0), "0102/NEW,,"))
+	result := l.applyAsPreviewed(withVerdicts(l.file("fraud.csv", "商户号,审核结果,移出日期", "0102/GRANTED,通过,"+day(0), "0102/REFUSED,不通过,"+day(0), "0102/NEW,,")))
 	if l.wantChanges(result, client.Changes{New: 1, Lifted: 1}); problem.FieldOf(result.HeldBack) != "column" {
 		t.Errorf("the mixed notice has the error %v", result.HeldBack)
 	}
@@ -743,7 +773,7 @@ func TestAnImportLiftsOnlyWhatItsNoticeClears(t *testing.T) {
 	export := []string{"商户号,手机号,审核结果,移出日期",
 		"0102/GRANTED,,通过," + day(0), "0102/REFUSED,,不通过,", "0102/LATER,13800138000,通过," + day(-300), "0102/FRAUD,,通过," + day(-3), "0102/NEW,,,"}
 	for range 2 {
-		result = l.applyAsPreviewed(l.file("fraud.csv", export...))
+		result = l.applyAsPreviewed(withVerdicts(l.file("fraud.csv", export...)))
 		must(t, result.HeldBack)
 		l.wantChanges(result, client.Changes{Unchanged: 2})
 		for _, merchant := range []string{"0102/LATER", "0102/FRAUD"} {
@@ -756,5 +786,35 @@ func TestAnImportLiftsOnlyWhatItsNoticeClears(t *testing.T) {
 	l.want("0102/GRANTED")
 
 	// For a sync, the file lacks those subjects.
-	l.wantChanges(l.applyAsPreviewed(l.sync("fraud.csv", export...)), client.Changes{Unchanged: 2, Lifted: 2})
+	l.wantChanges(l.applyAsPreviewed(withVerdicts(l.sync("fraud.csv", export...))), client.Changes{Unchanged: 2, Lifted: 2})
+}
+
+func TestAnIdentifierThatWasDeletedFromItsRowEnds(t *testing.T) {
+	t.Parallel()
+	l := newLister(t, startNetwork(t, 1), "hub")
+	const header = "merchant,device,code"
+	l.apply(l.file("fraud.csv", header, "0102/DELETED,deleted,12", "0102/SPREAD,spread,12", "0102/ABSENT,absent,12", "0102/OTHER,other,12"))
+	l.apply(l.file("fraud.csv", "merchant,code", "0102/DELETED,12")) // a file without the column says nothing about devices
+	rows := []string{header, "0102/DELETED,,12", "0102/SPREAD,,12", ",spread,12", "0102/NEW,other,12"}
+	for _, want := range []int{1, 0} {
+		if result := l.applyAsPreviewed(l.file("fraud.csv", rows...)); result.Lifted != want || result.HeldBack != nil {
+			t.Fatalf("lifted %d, want %d; %v", result.Lifted, want, result.HeldBack)
+		}
+	}
+	l.wantUnlisted(risk.KindDevice, "deleted")
+	for _, merchant := range []string{"0102/DELETED", "0102/SPREAD", "0102/ABSENT", "0102/OTHER"} {
+		l.want(merchant, defaultDays)
+	}
+	l.apply(l.file("fraud.csv", `{"merchant":"0102/ABSENT","device":"","code":12}`))
+	l.wantUnlisted(risk.KindDevice, "absent")
+}
+
+func TestAnUnknownStatusNeitherListsNorLifts(t *testing.T) {
+	t.Parallel()
+	l := newLister(t, startNetwork(t, 1), "hub")
+	l.apply(l.file("fraud.csv", "merchant", "0102/A", "0102/B", "0102/GONE"))
+	result := l.applyAsPreviewed(l.sync("fraud.csv", "商户号,状态", "0102/A,已冻结", "0102/B,待复核", "0102/NEW,待复核"))
+	l.wantChanges(result, client.Changes{Unchanged: 1, Rejected: 2, Lifted: 1})
+	l.want("0102/B", defaultDays)
+	l.want("0102/NEW")
 }

@@ -235,3 +235,19 @@ func TestCheckByOneNameFindsListingsUnderAllNames(t *testing.T) {
 		}
 	})
 }
+
+func TestTheDirectoryRestoresLeadingZeros(t *testing.T) {
+	directory := &risk.InstitutionCodes{Version: 1}
+	for _, code := range []string{"0102", "0305", "00305", "0403", "403", "0313"} {
+		directory.List = append(directory.List, risk.InstitutionCodeEntry{Kinds: acquirerKinds | 1<<risk.KindAccount, Names: []risk.InstitutionName{{Name: code}}})
+	}
+	codes := token.NewCodes(directory, 0)
+	for value, want := range map[string]string{"102/51": "0102/51", "305/51": "305/51", "403/51": "403/51", "313/51": "313/51", "104/51": "104/51"} {
+		if got := codes.Canonical(risk.KindAccount, value); got != want {
+			t.Errorf("%s: got %s, want %s", value, got, want)
+		}
+	}
+	if got := codes.AppendAliases(nil, risk.KindMerchant, "102/51"); !slices.Equal(got, []string{"102/51"}) {
+		t.Errorf("a listing under the short code is not looked up: %q", got)
+	}
+}

@@ -137,7 +137,7 @@ func (t *RiskTypeReader) ReplaceName(texts fields.Texts) error {
 }
 
 // ChooseCodeTable asks which table --code refers to, if all subjects are persons and the code is
-// ambiguous. Without a terminal, it prints a warning and assumes the merchant table.
+// ambiguous. Without a terminal, it warns and assumes the merchant table, unless the code may describe a victim.
 func ChooseCodeTable(cmd *cobra.Command, template *client.Report) error {
 	subjects, err := cmd.Flags().GetStringArray("subject")
 	if err != nil || len(subjects) == 0 {
@@ -152,6 +152,9 @@ func ChooseCodeTable(cmd *cobra.Command, template *client.Report) error {
 		return nil
 	}
 	prompt := NewCodeTablePrompt(cmd)
+	if prompt == nil && risk.IsVictimType(risk.PersonCodeOffset+ambiguousErr.Code) {
+		return Usagef("code: %02d may describe a victim; add --code-table person or --code-table merchant", ambiguousErr.Code)
+	}
 	if prompt == nil {
 		warnMerchantTypeAssumed(cmd, ambiguousErr.Code, Tr("use --code-table person"))
 		return nil

@@ -18,7 +18,7 @@ func TestFraudReportWarnsOfAmbiguousRiskType(t *testing.T) {
 		code uint16
 		want string // substring of the warning; empty for none
 	}{
-		{"--subject payee.account --code 4", 4, "code 04 was read as a merchant risk type: Selling stolen goods"},
+		{"--subject payee.account --code 9", 9, "code 09 was read as a merchant risk type"},
 		{"--subject payee.merchant --subject payee.account --code 4", 4, ""},
 		{"--subject payee.account --code 4 --code-table merchant", 4, ""},
 		{"--subject payee.account --code 13 --code-table person", 1013, ""},

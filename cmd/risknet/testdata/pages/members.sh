@@ -82,6 +82,6 @@ risknet cluster wait --node acme-1
 acme check --subject ip=203.0.113.99 -o json | grep '"enforced":false'
 page hub/leave#revoke-its-access 1
 risknet cluster status -o json | jq -e 'all(.name != "acme-1")'
-prints 'acme .* has left. Still to do: replace the token key' risknet cluster status
+risknet cluster status 2>&1 | { ! grep 'Still to do'; }
 
 all_typed hub/leave

@@ -120,7 +120,7 @@ node:
     means: "The institution was suspended or has left. The node cannot be the leader, and does not export the list"
     cure: "The hub [removes the node](../hub/leave.md)"
   - says: "`… has left. Still to do: …`"
-    means: "The institution still has valid certificates, or knows a token key that is in use"
+    means: "The institution still has valid certificates"
     cure: "Follow the instructions in the alarm"
   - says: "`… does not answer, and said last: …`"
     means: "A node is down, and this was its last alarm"
