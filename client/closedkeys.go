@@ -47,7 +47,9 @@ func (run *importRun) applyClearingsOfClosedKeys(row Row, report *Report, parts 
 		return parts, false, nil
 	}
 	fraud := time.UnixMilli(max(report.Body.OccurredFrom, report.Body.OccurredTo))
-	return parts, fraud.Sub(time.UnixMilli(cleared[0].endedAt)) < 24*time.Hour, nil
+	const day = 24 * time.Hour // a date lasts until midnight
+	hasLaterFraud := fraud.Sub(time.UnixMilli(cleared[0].endedAt)) >= day && fraud.Sub(report.now) < day
+	return parts, !hasLaterFraud, nil
 }
 
 // tokensUnderAllKeys is like allTokens, but includes the closed keys.
