@@ -4,6 +4,9 @@ import (
 	"slices"
 	"time"
 
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
 	"github.com/risknet/risknet/api/listing"
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/problem"
@@ -49,7 +52,21 @@ func (run *importRun) applyClearingsOfClosedKeys(row Row, report *Report, parts 
 	fraud := time.UnixMilli(max(report.Body.OccurredFrom, report.Body.OccurredTo))
 	const day = 24 * time.Hour // a date lasts until midnight
 	hasLaterFraud := fraud.Sub(time.UnixMilli(cleared[0].endedAt)) >= day && fraud.Sub(report.now) < day
-	return parts, !hasLaterFraud, nil
+	if hasLaterFraud || cleared[0].isFalse {
+		return parts, !hasLaterFraud, nil
+	}
+	isCleared, err = run.hasEndedListing(cleared[0].complaint)
+	return parts, isCleared, err
+}
+
+// hasEndedListing reports whether a complaint is why its listing has ended. An erased complaint may have been.
+func (run *importRun) hasEndedListing(complaint string) (bool, error) {
+	c, err := run.node.Complaint(run.ctx, complaint, 0)
+	if err != nil && status.Code(err) != codes.NotFound {
+		return false, err
+	}
+	isState := func(state risk.ComplaintState) bool { return c.GetState() == state.String() }
+	return !slices.ContainsFunc([]risk.ComplaintState{risk.Upheld, risk.Mitigated, risk.Cancelled, risk.Void}, isState), nil
 }
 
 // tokensUnderAllKeys is like allTokens, but includes the closed keys.

@@ -206,7 +206,7 @@ func (s *fixtureBuilder) reportEveryNth(profile, origin string, n int) {
 			lines.Write(append(line, '\n'))
 		}
 	}
-	args := []string{"list", "import", "--format", "ndjson", "--yes"}
+	args := []string{"list", "import", "--format", "ndjson", "--code-table", "merchant", "--max-rejects", "1000", "--yes"}
 	for _, field := range []string{"code", "level", "list", "tier", "origin", "expires", "note", "note_zh"} {
 		args = append(args, "--column", field+"="+field)
 	}
