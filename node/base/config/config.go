@@ -204,9 +204,8 @@ type Journal struct {
 // Imports: lists that the institution imports. Use the same settings on all of the institution's
 // nodes.
 type Imports struct {
-	// Applies when a script runs `risknet list import`, and an unusually large number of the list's
-	// subjects have appeared in recent payments. If `true`, the import fails and sends nothing. If
-	// `false`, it continues, and an entry is added to the inbox.
+	// Has no effect. An import of a list with unusually many recently paid subjects always stops until
+	// it is confirmed.
 	Stop bool `yaml:"stop"`
 }
 

@@ -47,14 +47,16 @@ log_key: log.key
 # sends the id to anyone.
 #reporter: ffeeddccbbaa99887766554433221100
 
-# Certificate names that may change exceptions and own rules, as passed to risknet ca
-# issue --name. Set it on each of your nodes. If it is empty, any of your institution's
-# member, hub or operator certificates may change exceptions.
+# Names of the certificates that may change exceptions, own lists and own rules, as passed
+# to risknet ca issue --name. Set it on each of your nodes. It replaces the [default
+# editors](../desk/exceptions.md): profile, desk, your institution's name and the hub's
+# signers.
 #editors: []
 
 # Names of your institution's certificates that may read all its decisions and outcomes
 # from this node, such as the certificate for [risknet-export](../integrate/warehouse.md).
-# If it is empty, the feed is disabled.
+# Like editors, they may also make backups and search decisions. If it is empty, the feed
+# is disabled.
 #feed_readers: []
 
 # Enables gRPC reflection. Leave it off in production.
@@ -140,9 +142,8 @@ journal:
 # Lists that the institution imports. Use the same settings on all of the institution's
 # nodes.
 imports:
-  # Applies when a script runs risknet list import, and an unusually large number of the
-  # list's subjects have appeared in recent payments. If true, the import fails and sends
-  # nothing. If false, it continues, and an entry is added to the inbox.
+  # Has no effect. An import of a list with unusually many recently paid subjects always
+  # stops until it is confirmed.
   #stop: false
 
 # Raft timeouts and log retention. The defaults are suitable for nodes within one country.
@@ -259,10 +260,11 @@ decisions:
   # How long allow decisions are kept. Most decisions are allow. 0 means the same as
   # decisions.keep.
   #keep_allowed: 0s
-  # Approximate disk space for decisions, in bytes; at least 64 MiB. If it is exceeded,
-  # the oldest decisions are deleted early. allow decisions never displace other
-  # decisions. To size it, see [decision
-  # retention](../desk/decisions.md#how-long-answers-are-kept).
+  # Approximate disk space for decisions, in bytes; at least 64 MiB. If you leave this key
+  # out, the node uses more as long as a quarter of the disk stays free. Setting it, even
+  # to the default, makes it a limit. If the space is used up, the oldest decisions are
+  # deleted early. allow decisions never displace other decisions. To size it, see
+  # [decision retention](../desk/decisions.md#how-long-answers-are-kept).
   #bytes: 4294967296
   # Maximum number of allow decisions stored per second. 1000000 means no limit, and 0
   # stores none. Searches report the number of skipped decisions. Skipped checks still get
