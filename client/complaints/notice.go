@@ -70,9 +70,6 @@ func NoticeOf(d *apiv1.Decision, institution string, receipts []string, chinese 
 			continue
 		}
 		publicDuties |= dutiesOfReason(answer, &r)
-		if !slices.Contains(measures, r.Advice) {
-			r.PublicText = "" // it may describe a measure that was not taken
-		}
 		r.IsOwn = r.IsOwn || r.Rule == risk.ReasonOverride
 		reasons = append(reasons, r)
 	}
@@ -85,6 +82,7 @@ func NoticeOf(d *apiv1.Decision, institution string, receipts []string, chinese 
 	if len(measures) == 0 {
 		return nil, ErrNoticeForbidden
 	}
+	reasons = decidingReasons(answer, reasons, measures)
 	w := noticeWriter{chinese: chinese}
 	n := &Notice{Title: w.text(i18n.Textf("{notice}Notice about a payment that was not processed as requested"))}
 	n.add(w.text(i18n.Textf("{notice}Action taken")), w.describeMeasure(d, describeAdvice(measures)))
@@ -112,6 +110,25 @@ func isInNotice(answer *apiv1.CheckResponse, r *apiv1.AnswerReason) bool {
 		!slices.ContainsFunc(answer.Weights, (*apiv1.Weight).GetDelaysSettlement)
 	mayHaveTriggeredRule := r.Rule == "" && (r.Advice == risk.Observe.String() || r.IsSatisfied)
 	return (dutiesOfReason(answer, r) != 0 || mayHaveTriggeredRule) && (r.IsOwn || !isOwnDecision)
+}
+
+// decidingReasons returns the reasons that asked for one of the measures. A milder listing stays only if a rule
+// may have made it stricter, that is, if a measure has no listing of its own.
+func decidingReasons(answer *apiv1.CheckResponse, reasons []apiv1.AnswerReason, measures []string) []apiv1.AnswerReason {
+	asksFor := func(r apiv1.AnswerReason, measure string) bool {
+		isDelay := r.Listing != "" && measure == risk.DelaySettlement.String()
+		return r.Advice == measure || isDelay && dutiesOfReason(answer, &r)&duty.Delay != 0
+	}
+	needsRule := slices.ContainsFunc(measures, func(measure string) bool {
+		return !slices.ContainsFunc(reasons, func(r apiv1.AnswerReason) bool { return r.Listing != "" && asksFor(r, measure) })
+	})
+	return slices.DeleteFunc(reasons, func(r apiv1.AnswerReason) bool {
+		hasDecided := slices.ContainsFunc(measures, func(measure string) bool { return asksFor(r, measure) })
+		if r.Listing != "" {
+			return !hasDecided && !needsRule
+		}
+		return !hasDecided || !needsRule && r.PublicText == "" // the listings say more than such a rule
+	})
 }
 
 // dutiesOfReason returns the duties that a reason imposes. A listing can delay the settlement to protect prepayments,
@@ -145,6 +162,7 @@ func measuresOf(answer *apiv1.CheckResponse) (measures []string) {
 }
 
 var (
+	unnamedRule      = i18n.Textf("{notice}A risk rule applied.")
 	objectionHeading = i18n.Textf("{notice}How to appeal")
 	explainInPerson  = i18n.Textf("{notice}Explain your appeal to the institution that gave you this notice, and bring an identity document.")
 )
@@ -240,6 +258,9 @@ func (w noticeWriter) describeReasons(reasons []apiv1.AnswerReason) (lines []str
 			lines = append(lines, line)
 		}
 	}
+	if len(lines) == 0 {
+		return []string{w.text(unnamedRule)}
+	}
 	return lines
 }
 
@@ -263,7 +284,7 @@ func (w noticeWriter) describeReason(r *apiv1.AnswerReason) string {
 	case hasType && r.Rule != risk.ReasonError:
 		return w.text(i18n.Textf("{notice}A risk rule applied: %s.", typeName))
 	}
-	return w.text(i18n.Textf("{notice}A risk rule applied."))
+	return w.text(unnamedRule)
 }
 
 // describeObjection describes how to appeal, which documents to bring, and when to expect an answer.

@@ -2,6 +2,7 @@ package complaints
 
 import (
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 
@@ -130,5 +131,33 @@ func TestSecretHoldLeavesNoTraceInANotice(t *testing.T) {
 	d.Answer.Reasons = append(d.Answer.Reasons, &apiv1.Reason{Listing: "41.7", Code: 29, Advice: "hold_funds"})
 	if got, err := NoticeOf(d, "acme", nil, false); err != nil || got.String() != want.String() {
 		t.Errorf("got %v, %v; want %v", got, err, want)
+	}
+}
+
+func TestNoticeHasOnlyTheReasonsThatDecided(t *testing.T) {
+	denying := &apiv1.Reason{Listing: "41.7", Code: 12, Advice: "deny"}
+	watched := &apiv1.Reason{Listing: "42.0", Code: 12, Advice: "observe"}
+	milderRule := &apiv1.Reason{Rule: "mini-program-funds", Code: 9, Advice: "delay_settlement", PublicText: "Settlement is delayed."}
+	bareMilderRule := &apiv1.Reason{Rule: "payee-corroborated", Advice: "hold_funds"}
+	rule := &apiv1.Reason{Rule: "block", Advice: "deny", PublicText: "The payee is blocked."}
+	record := func(id string) string {
+		return "Risk information is on record: High-risk merchant (record " + id + ")."
+	}
+	for name, c := range map[string]struct {
+		reasons []*apiv1.Reason
+		want    []string
+	}{
+		"milder rules":                        {[]*apiv1.Reason{denying, milderRule, bareMilderRule, rule}, []string{record("41.7"), rule.PublicText}},
+		"a milder listing":                    {[]*apiv1.Reason{denying, watched}, []string{record("41.7")}},
+		"a rule without a public reason":      {[]*apiv1.Reason{denying, {Rule: "bare", Code: 9, Advice: "deny"}}, []string{record("41.7")}},
+		"a listing that a rule made stricter": {[]*apiv1.Reason{watched, milderRule, rule}, []string{record("42.0"), rule.PublicText}},
+	} {
+		notice, err := NoticeOf(newDenyDecision(c.reasons...), "Bank", nil, false)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := notice.Sections[1].Lines; !slices.Equal(got, c.want) {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
 	}
 }
