@@ -23,11 +23,11 @@ type ComplaintContent struct {
 	Papers []DocumentInfo `json:"papers,omitempty"`
 }
 
-// DocumentInfo describes a document. The document itself is not sent.
+// DocumentInfo describes a document. The document itself is not sent. Nor is the name of the
+// institution that has it, because the parties to a complaint must not learn each other's names.
 type DocumentInfo struct {
 	Name   string `json:"name"`
 	SHA256 string `json:"sha256,omitempty"`
-	Holder string `json:"holder,omitempty"` // institution or office that has the document
 }
 
 // Complaint returns the complaint with the given ID, still encrypted. The node must have at least

@@ -149,6 +149,9 @@ func TestObjectionWorkflow(t *testing.T) {
 	wantTexts(t, page, "Needs your action: 1", "<strong>you</strong>", "6 days left")
 	complaint := firstComplaint(t, page)
 	wantTexts(t, reporter.get(200, "complaints/"+complaint), "The terminal changed hands.", "lease.pdf", "If the reporter does not respond by", "Accept the complaint and lift the listing")
+	if page := reporter.get(200, "complaints/"+complaint); strings.Contains(page, "member-2") {
+		t.Errorf("the reporter learns who filed the complaint: %s", page)
+	}
 	page = reporter.post(200, "complaints/listing/"+complaint)
 	for strings.Contains(page, `id="live"`) {
 		page = reporter.get(200, "complaints/listing/0")

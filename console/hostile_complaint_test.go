@@ -24,7 +24,7 @@ func hostileComplaintNode(t *testing.T) *fakeNode {
 		t.Fatal(err)
 	}
 	node.profile.SealingKeys, node.sealingKeys = []string{file}, map[string][]byte{"1": public}
-	statement, _, err := client.Seal(client.ComplaintContent{Text: hostileText, Papers: []client.DocumentInfo{{Name: hostileText, Holder: hostileText, SHA256: hostileText}}}, node.sealingKeys, "1")
+	statement, _, err := client.Seal(client.ComplaintContent{Text: hostileText, Papers: []client.DocumentInfo{{Name: hostileText, SHA256: hostileText}}}, node.sealingKeys, "1")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -228,14 +228,13 @@ func ContributingListings(d *apiv1.Decision) (ids []risk.ListingID, err error) {
 	return ids, nil
 }
 
-// NewDocumentInfo describes a document by its name and content hash. holder is the institution or office
-// that keeps the document.
-func NewDocumentInfo(name string, content io.Reader, holder string) (client.DocumentInfo, error) {
+// NewDocumentInfo describes a document by its name and content hash.
+func NewDocumentInfo(name string, content io.Reader) (client.DocumentInfo, error) {
 	hash := sha256.New()
 	if _, err := io.Copy(hash, content); err != nil {
 		return client.DocumentInfo{}, problem.InField("paper", err)
 	}
-	return client.DocumentInfo{Name: name, SHA256: fmt.Sprintf("%x", hash.Sum(nil)), Holder: holder}, nil
+	return client.DocumentInfo{Name: name, SHA256: fmt.Sprintf("%x", hash.Sum(nil))}, nil
 }
 
 // ReceiptText formats a receipt in groups of eight digits, for copying by hand.

@@ -210,7 +210,7 @@ func (p holdParties) testComplaint(t *testing.T) {
 	must(t, err)
 	p.awaitSync()
 
-	paper, err := complaints.NewDocumentInfo("lease.pdf", strings.NewReader(""), "member-2")
+	paper, err := complaints.NewDocumentInfo("lease.pdf", strings.NewReader(""))
 	must(t, err)
 	request := usecase.ComplaintOpening{Listings: []risk.ListingID{listing, listing}, Ground: risk.NotMe, Route: usecase.ComplaintUnderOwnID}
 	request.Content.Papers = []client.DocumentInfo{paper}

@@ -18,7 +18,7 @@ import (
 // handleComplaintForm reads an objection or an answer and asks the user to confirm it. Attached
 // files are called papers. Only their names and hashes are stored.
 func (h *Handlers) handleComplaintForm(pc *web.Page) error {
-	form, err := readFormWithAttachments(pc, h.Node.Profile().Institution)
+	form, err := readFormWithAttachments(pc)
 	if err != nil {
 		return err
 	}

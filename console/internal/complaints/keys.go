@@ -69,7 +69,7 @@ func (h *Handlers) checkHubKey(pc *web.Page) (keyErr, err error) {
 // preserved.
 func (h *Handlers) createKey(pc *web.Page) error {
 	if strings.HasPrefix(pc.Header.Get("Content-Type"), "multipart/") {
-		form, err := readFormWithAttachments(pc, h.Node.Profile().Institution)
+		form, err := readFormWithAttachments(pc)
 		if err != nil {
 			return err
 		}

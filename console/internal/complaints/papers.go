@@ -55,8 +55,8 @@ func parseHiddenPapers(form url.Values) (papers []client.DocumentInfo, err error
 }
 
 // readFormWithAttachments reads a multipart form. It hashes the attached files and discards their
-// content. holder is the institution that stores the original documents.
-func readFormWithAttachments(pc *web.Page, holder string) (form url.Values, err error) {
+// content.
+func readFormWithAttachments(pc *web.Page) (form url.Values, err error) {
 	pc.Body = http.MaxBytesReader(pc.Out, pc.Body, maxPapersSize)
 	parts, err := pc.MultipartReader()
 	if err != nil {
@@ -82,7 +82,7 @@ func readFormWithAttachments(pc *web.Page, holder string) (form url.Values, err 
 		if part.FileName() == "" {
 			continue // no file was chosen
 		}
-		paper, err := complaints.NewDocumentInfo(cleanFileName(part.FileName()), part, holder)
+		paper, err := complaints.NewDocumentInfo(cleanFileName(part.FileName()), part)
 		if err != nil {
 			return form, explainPapersError(err)
 		}

@@ -50,7 +50,7 @@ func (o *complaintAnswerOptions) run(cmd *cobra.Command, args []string) error {
 	}
 	return cli.WithAuthor(cmd, func(c *client.Client, signer *client.Author) error {
 		request := usecase.ComplaintAnswer{Complaints: ids, Answer: o.answer, ThroughHub: o.receipt != "", Receipt: o.receipt}
-		if request.Content, err = readContent(c, o.note, o.papers); err != nil {
+		if request.Content, err = readContent(o.note, o.papers); err != nil {
 			return err
 		}
 		if request.ThroughHub {

@@ -261,7 +261,7 @@ func (j *complaintJSON) print(w io.Writer) {
 		}
 		fmt.Fprintln(w)
 		for _, p := range s.Papers {
-			cli.Printf(w, "    document: %s %s %s\n", p.Name, p.SHA256, p.Holder)
+			cli.Printf(w, "    document: %s %s\n", p.Name, p.SHA256)
 		}
 	}
 }

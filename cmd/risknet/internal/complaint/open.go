@@ -106,7 +106,7 @@ func (o *complaintOpenOptions) run(cmd *cobra.Command) error {
 			return err
 		}
 		request := usecase.ComplaintOpening{Listings: ids, Ground: ground, Route: o.route()}
-		if request.Content, err = readContent(c, o.note, o.papers); err != nil {
+		if request.Content, err = readContent(o.note, o.papers); err != nil {
 			return err
 		}
 		plan, err := request.Plan(cmd.Context(), c)
@@ -181,14 +181,14 @@ func complaintRows(objections []complaints.Objection) (out []openedComplaint) {
 
 // readContent returns the note, with the name and hash of each supporting document. The files themselves
 // are not sent.
-func readContent(c *client.Client, note string, files []string) (client.ComplaintContent, error) {
+func readContent(note string, files []string) (client.ComplaintContent, error) {
 	content := client.ComplaintContent{Text: note}
 	for _, file := range files {
 		f, err := os.Open(file)
 		if err != nil {
 			return content, fmt.Errorf("paper: %w", err)
 		}
-		paper, err := complaints.NewDocumentInfo(filepath.Base(file), f, c.Profile().Institution)
+		paper, err := complaints.NewDocumentInfo(filepath.Base(file), f)
 		if err = errors.Join(err, f.Close()); err != nil {
 			return content, err
 		}
