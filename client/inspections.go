@@ -18,6 +18,7 @@ import (
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/mask"
 	"github.com/risknet/risknet/risk/token"
 )
 
@@ -176,6 +177,7 @@ func (i *inspectionImport) addResult(r *Report, s token.Subject, line int) error
 			merchant.day = time.UnixMilli(r.inspectedOn.first).In(r.now.Location()).Format(time.DateOnly)
 		}
 		i.passed = append(i.passed, merchant)
+		i.note = mask.Identifiers(mask.Text(i.note), s.Value)
 	}
 	if !hasResult {
 		i.results[s.Value] = recordedInspection{hasPassed, line}

@@ -11,6 +11,7 @@ import (
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/mask"
 )
 
 // Protections returns all protections, including ended ones. See [Protect]. A protection is not active once its
@@ -55,8 +56,8 @@ func Protect(
 		Token:      subject.Token,
 		PlainToken: keys.plainToken(normalised),
 		Epoch:      subject.Epoch,
-		Covers:     p.Covers,
-		Comment:    p.Comment,
+		Covers:     mask.Identifiers(mask.Text(p.Covers), p.Value, normalised.Value),
+		Comment:    mask.Identifiers(mask.Text(p.Comment), p.Value, normalised.Value),
 	}
 	data, err := content.Encode()
 	if err != nil {
@@ -81,6 +82,7 @@ func Protect(
 func Unprotect(ctx context.Context, to Sender, note string, ids ...risk.ItemID) (*apiv1.Receipt, error) {
 	var items []risk.Item
 	var bodies []risk.Body
+	note = maskNote(note)
 	for _, id := range ids {
 		body := risk.NewBody([]byte(note))
 		items, bodies = append(items, risk.Item{Op: risk.ItemUnprotect, Target: id, Commitment: body.Commit()}), append(bodies, body)

@@ -153,6 +153,7 @@ func (c *Client) export(ctx context.Context, in *apiv1.ExportListingsRequest, ea
 func Suspend(ctx context.Context, to Sender, op risk.ItemOp, note string, ids ...risk.ListingID) (*apiv1.Receipt, error) {
 	var items []risk.Item
 	var bodies []risk.Body
+	note = maskNote(note)
 	for _, id := range ids {
 		body := risk.NewBody([]byte(note))
 		items, bodies = append(items, risk.Item{Op: op, Target: id, Commitment: body.Commit()}), append(bodies, body)
@@ -183,6 +184,7 @@ func Lift(ctx context.Context, to Sender, reason risk.LiftReason, note string, i
 }
 
 func liftItems(reason risk.LiftReason, note string, ids []risk.ListingID) (items []risk.Item, bodies []risk.Body) {
+	note = maskNote(note)
 	for _, id := range ids {
 		body := risk.NewBody([]byte(note))
 		items = append(items, risk.Item{Op: risk.ItemLift, Target: id, Reason: reason, Commitment: body.Commit()})

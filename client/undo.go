@@ -547,6 +547,7 @@ func (u *UndoRun) Undo(ctx context.Context, p *UndoPlan, isAbuse bool) (UndoResu
 // Suspend suspends the plan's current listings, or resumes them if op is [risk.ItemResume]. It
 // requires only one hub signature.
 func (u *UndoRun) Suspend(ctx context.Context, p *UndoPlan, op risk.ItemOp, note string) (UndoResult, error) {
+	note = maskNote(note)
 	ids := p.inForce
 	params := &risk.Listings{SuspendedImport: p.changed}
 	if op == risk.ItemResume {

@@ -1,5 +1,6 @@
 // Package mask finds and masks personal numbers in free text: identity, card, account and phone
-// numbers, and e-mail addresses. It uses package token to validate the numbers.
+// numbers, and e-mail addresses. It uses package token to validate the numbers. It also masks other
+// identifiers, which are either given or have a typical shape.
 package mask
 
 import (

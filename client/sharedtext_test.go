@@ -1,0 +1,32 @@
+package client_test
+
+import (
+	"bytes"
+	"testing"
+	"time"
+
+	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/risk"
+)
+
+func TestNotesDoNotShareTheIdentifierOfTheirChange(t *testing.T) {
+	const note = "0102/990051 exceeded 5000/day"
+	id := risk.ListingID{Leaf: 7}
+	for name, send := range map[string]func(to client.Sender){
+		"lift":      func(to client.Sender) { _, _ = client.Lift(t.Context(), to, risk.LiftWithdrawn, note, id) },
+		"suspend":   func(to client.Sender) { _, _ = client.Suspend(t.Context(), to, risk.ItemSuspend, note, id) },
+		"unprotect": func(to client.Sender) { _, _ = client.Unprotect(t.Context(), to, note, id) },
+		"protect": func(to client.Sender) {
+			_, _, _ = client.Protect(t.Context(), to, testKeyring(t, 1), client.ProtectionSubject{
+				Kind: risk.KindMerchant, Value: "0102/990051", Until: time.Now().Add(24 * time.Hour), Covers: "shop 990051", Comment: note,
+			})
+		},
+	} {
+		network := newNetwork(t)
+		send(network.author()) // the answer does not matter, because the ledger keeps refused commands too
+		sent := bytes.Join(network.sent, nil)
+		if bytes.Contains(sent, []byte("990051")) || !bytes.Contains(sent, []byte("*** exceeded 5000/day")) {
+			t.Errorf("%s sent %q", name, sent)
+		}
+	}
+}
