@@ -172,7 +172,8 @@ func TestObjectionWorkflow(t *testing.T) {
 	wantTexts(t, auditor.get(200, "complaints/"+complaint), "Two victims.", "The terminal changed hands.", "Text shared with more institutions")
 
 	wantTexts(t, hub.postWithDocument(200, "complaints/papers", "", "", "do", "answer", "id", complaint, "act", "overturn"), "is lifted immediately at all institutions", "against the reporter: 3.")
-	wantTexts(t, hub.post(200, "complaints/"+complaint, "act", "overturn"), "listing lifted by the hub")
+	page = hub.post(200, "complaints/"+complaint, "act", "overturn", "note", "The lease is genuine.")
+	wantTexts(t, page, "<h2>Closed: listing lifted by the hub</h2>", "reason</dt><dd><bdi>The lease is genuine.")
 	wantTexts(t, hub.post(400, "complaints/"+complaint, "act", "uphold"), "has changed since")
 
 	wantTexts(t, acquirer.post(200, "complaints", "receipt", strings.ToUpper(strings.ReplaceAll(receipt, "-", " "))), "Closed: listing lifted by the hub")

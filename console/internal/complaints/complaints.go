@@ -55,6 +55,7 @@ type complaintRow struct {
 	DueMS                                int64
 	IsLate                               bool
 	IsOurTurn                            bool
+	HubStep                              int // the index of the step with the hub's decision, or zero
 }
 
 func (h *Handlers) newComplaintRow(
@@ -70,6 +71,11 @@ func (h *Handlers) newComplaintRow(
 		Due:      web.FormatTime(complaint.DueMs),
 		DueMS:    complaint.DueMs,
 		IsLate:   complaint.Late,
+	}
+	for i, step := range complaint.Steps {
+		if act, _ := risk.ParseComplaintAct(step.Act); ledgercount.IsHubDecision(risk.ComplaintAnswer{Act: act}) {
+			row.HubStep = i
+		}
 	}
 	switch complaint.WaitsFor {
 	case "reporter":
