@@ -21,7 +21,12 @@ import (
 type ComplaintContent struct {
 	Text   string         `json:"text,omitempty"`
 	Papers []DocumentInfo `json:"papers,omitempty"`
+	// ReplyKey is set only in a filing. Later steps are encrypted for it, so that an unnamed filer can read them.
+	ReplyKey *sealed.ReplyKey `json:"reply_key,omitempty"`
 }
+
+// IsEmpty reports whether the content has neither a text nor documents.
+func (c ComplaintContent) IsEmpty() bool { return c.Text == "" && len(c.Papers) == 0 }
 
 // DocumentInfo describes a document. The document itself is not sent. Nor is the name of the
 // institution that has it, because the parties to a complaint must not learn each other's names.

@@ -138,7 +138,7 @@ type SharedKeys struct {
 }
 
 // DecryptSteps decrypts the steps of a complaint. A step is readable if it was encrypted for one of
-// the profile's keys, or if a later "share" step passes on its content key.
+// the profile's keys or for our reply key, or if a later "share" step passes on its content key.
 func (p *Profile) DecryptSteps(c *apiv1.Complaint) []DecryptedStep {
 	privateKeys, err := p.LoadSealingKeys()
 	return decryptSteps(c, privateKeys, err)
@@ -147,6 +147,7 @@ func (p *Profile) DecryptSteps(c *apiv1.Complaint) []DecryptedStep {
 func decryptSteps(c *apiv1.Complaint, privateKeys [][]byte, keysErr error) []DecryptedStep {
 	steps := make([]DecryptedStep, len(c.Steps))
 	contentKeys := [][]byte{}
+	privateKeys = withReplyKey(c, privateKeys)
 	for i, step := range slices.Backward(c.Steps) { // newest first, since a share unlocks earlier steps
 		if len(step.Words) == 0 { // the step has no encrypted content
 			continue
@@ -173,6 +174,22 @@ func decryptSteps(c *apiv1.Complaint, privateKeys [][]byte, keysErr error) []Dec
 		}
 	}
 	return steps
+}
+
+// withReplyKey adds the complaint's reply key to privateKeys, if they are the filer's.
+func withReplyKey(c *apiv1.Complaint, privateKeys [][]byte) [][]byte {
+	if len(c.Steps) == 0 {
+		return privateKeys
+	}
+	var filing ComplaintContent
+	text, err := sealed.Open(c.Steps[0].Words, privateKeys...)
+	if err != nil || json.Unmarshal(text, &filing) != nil || filing.ReplyKey == nil {
+		return privateKeys
+	}
+	if key := filing.ReplyKey.Unwrap(privateKeys...); key != nil {
+		return append(slices.Clip(privateKeys), key)
+	}
+	return privateKeys
 }
 
 func parseComplaintContent(text []byte) (*ComplaintContent, error) {

@@ -64,7 +64,7 @@ func Seal(
 	for i := range content.Papers {
 		content.Papers[i].Name = mask.Text(content.Papers[i].Name)
 	}
-	if content.Text == "" && len(content.Papers) == 0 {
+	if content.IsEmpty() && content.ReplyKey == nil {
 		return risk.NewBody(nil), nil, nil
 	}
 	var publicKeys [][]byte
@@ -72,7 +72,7 @@ func Seal(
 	for _, reader := range slices.Compact(readers) {
 		if key := keys[reader]; key != nil {
 			publicKeys = append(publicKeys, key)
-		} else if reader != "" {
+		} else if reader != "" && !content.IsEmpty() {
 			keyless = append(keyless, reader)
 		}
 	}

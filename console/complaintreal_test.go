@@ -88,6 +88,21 @@ func (n *complaintNetwork) stopPayment(merchant, transaction string) (decision s
 	return answer.DecisionId
 }
 
+// waitForState waits until the profile's node has the complaint in the given state.
+func (n *complaintNetwork) waitForState(profile, id string, want risk.ComplaintState) {
+	n.t.Helper()
+	c := n.connect(profile)
+	for size := n.ledgerSize; ; size++ {
+		complaint, err := c.Complaint(n.t.Context(), id, size)
+		if err == nil && complaint.State == want.String() {
+			return
+		}
+		if call, isCall := errors.AsType[*client.CallError](err); err != nil && (!isCall || !call.IsNotFound()) {
+			n.t.Fatal(err)
+		}
+	}
+}
+
 var complaintLink = regexp.MustCompile(`/complaints/([0-9a-f]{32})"`)
 
 // firstComplaint returns the id of the first complaint linked from page.
@@ -157,6 +172,10 @@ func TestObjectionWorkflow(t *testing.T) {
 		page = reporter.get(200, "complaints/listing/0")
 	}
 	wantTexts(t, page, "High-risk merchant", ">Lift<")
+	wantTexts(t, reporter.post(200, "complaints/"+complaint, "act", "ask_papers", "note", "Send the bill of sale."), "the institution that filed it")
+	network.waitForState("member-2", complaint, risk.AwaitingDocuments)
+	wantTexts(t, acquirer.get(200, "complaints"), "Needs your action: 1", "<strong>you</strong>")
+	wantTexts(t, acquirer.get(200, "complaints/"+complaint), "Send the bill of sale.", "<dd>you</dd>")
 	page = reporter.postWithDocument(200, "complaints/papers", "", "", "do", "answer", "id", complaint, "act", "confirm facts_checked", "note", "Two victims.")
 	wantTexts(t, page, "The hub will read your statement and decide within 14 days", "Two victims.")
 	wantTexts(t, reporter.post(200, "complaints/"+complaint, "act", "confirm facts_checked", "note", "Two victims."), "Reporter upheld the listing", "the facts were verified")
@@ -176,7 +195,9 @@ func TestObjectionWorkflow(t *testing.T) {
 	wantTexts(t, page, "<h2>Closed: listing lifted by the hub</h2>", "reason</dt><dd><bdi>The lease is genuine.")
 	wantTexts(t, hub.post(400, "complaints/"+complaint, "act", "uphold"), "has changed since")
 
-	wantTexts(t, acquirer.post(200, "complaints", "receipt", strings.ToUpper(strings.ReplaceAll(receipt, "-", " "))), "Closed: listing lifted by the hub")
+	network.waitForState("member-2", complaint, risk.Overturned)
+	page = acquirer.post(200, "complaints", "receipt", strings.ToUpper(strings.ReplaceAll(receipt, "-", " ")))
+	wantTexts(t, page, "Closed: listing lifted by the hub", "Two victims.", "The lease is genuine.")
 	wantTexts(t, reporter.get(200, "complaints.csv?view=ended"), complaint)
 	text, err := os.ReadFile(network.network.Plan.Profiles["member-1"])
 	if err != nil || !strings.Contains(string(text), "sealing_keys: ['member-1.seal']") {

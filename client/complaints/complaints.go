@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strings"
 
@@ -163,7 +164,31 @@ func (s *Sealer) Key(reporter string) []byte { return s.keys[reporter] }
 // Seal encrypts content for the hub, our own institution, the given readers and the auditors. keyless
 // lists the readers that were left out because they have no key.
 func (s *Sealer) Seal(content client.ComplaintContent, readers ...string) (body risk.Body, keyless []string, err error) {
-	return client.Seal(content, s.keys, s.withAuditors(append([]string{s.Hub, s.Own}, readers...))...)
+	readers = append([]string{s.Hub, s.Own}, readers...)
+	if s.HasKey(unnamedFiler) {
+		readers = append(readers, unnamedFiler)
+	}
+	return client.Seal(content, s.keys, s.withAuditors(readers)...)
+}
+
+// unnamedFiler is the reader that holds a complaint's reply key.
+const unnamedFiler = "filer of the complaint"
+
+// ForComplaint returns a Sealer for the later steps of a complaint. If the hub has opened the complaint, the Sealer
+// also encrypts for the reply key in the filing. reachesFiler is false if p cannot read the filing, or if it has no
+// usable key. That is no error, or else a filer could keep the reporter from answering in time.
+func (s *Sealer) ForComplaint(p *client.Profile, c *apiv1.Complaint) (sealer *Sealer, reachesFiler bool) {
+	if c.Filer != "" && c.Filer != s.Hub || len(c.Steps) == 0 {
+		return s, true
+	}
+	filing := p.DecryptSteps(c)[0].Words
+	if filing == nil || !filing.ReplyKey.IsUsable() {
+		return s, false
+	}
+	sealer = new(*s)
+	sealer.keys = maps.Clone(s.keys)
+	sealer.keys[unnamedFiler] = filing.ReplyKey.Public
+	return sealer, true
 }
 
 // Objection is one result of [Sealer.PrepareComplaints]: a complaint, and the receipt to give to the
@@ -187,6 +212,11 @@ func (s *Sealer) PrepareComplaints(
 			continue
 		}
 		receipt, complaint := NewComplaintReceipt()
+		if s.HasKey(s.Own) && s.HasKey(s.Hub) {
+			if content.ReplyKey, err = sealed.NewReplyKey(s.keys[s.Own]); err != nil {
+				return nil, err
+			}
+		}
 		body, keyless, err := s.Seal(content, s.Reporters[i])
 		for _, reader := range keyless {
 			onMissingKey(reader)

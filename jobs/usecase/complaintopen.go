@@ -18,12 +18,13 @@ import (
 
 // Warnings about the texts of complaints, and about their results.
 const (
-	ComplaintEmptyPaper     WarningKind = "complaint_empty_paper"
-	ComplaintAuditorReads   WarningKind = "complaint_auditor_reads"
-	ComplaintReaderHasNoKey WarningKind = "complaint_reader_has_no_key"
-	ComplaintUnreadable     WarningKind = "complaint_unreadable"
-	ComplaintHoldsUnknown   WarningKind = "complaint_holds_unknown"
-	ComplaintRefused        WarningKind = "complaint_refused"
+	ComplaintEmptyPaper      WarningKind = "complaint_empty_paper"
+	ComplaintAuditorReads    WarningKind = "complaint_auditor_reads"
+	ComplaintReaderHasNoKey  WarningKind = "complaint_reader_has_no_key"
+	ComplaintFilerCannotRead WarningKind = "complaint_filer_cannot_read"
+	ComplaintUnreadable      WarningKind = "complaint_unreadable"
+	ComplaintHoldsUnknown    WarningKind = "complaint_holds_unknown"
+	ComplaintRefused         WarningKind = "complaint_refused"
 )
 
 // MaxComplaintsPerBatch is how many complaints of maximum length fit in one command or request. The
@@ -158,7 +159,7 @@ func complaintContentWarnings(sealer *complaints.Sealer, content client.Complain
 			warnings.add(ComplaintEmptyPaper, i18n.Textf("document %s is empty; check that it is the right file", paper.Name))
 		}
 	}
-	if len(sealer.Auditors) > 0 && (content.Text != "" || len(content.Papers) > 0) {
+	if len(sealer.Auditors) > 0 && !content.IsEmpty() {
 		warnings.add(ComplaintAuditorReads, i18n.Textf("the auditor (%s) can also read the text", strings.Join(sealer.Auditors, ", ")))
 	}
 	return warnings

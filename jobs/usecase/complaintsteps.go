@@ -54,7 +54,8 @@ type ComplaintStep struct {
 	// records the author of a refused command too.
 	WrongParty error
 
-	share complaints.PreparedAct
+	share  complaints.PreparedAct
+	sealer *complaints.Sealer // for an answer
 }
 
 // ComplaintStepsResult is the result of a [ComplaintStepsPlan].
@@ -85,7 +86,7 @@ type complaintAnswerer interface {
 // ErrComplaintChanged means that somebody has answered since the user saw the complaint.
 var ErrComplaintChanged = problem.Errorf("act: the complaint has changed since you opened the page; choose again")
 
-// Plan reads the complaints, and tries whether the text can be sealed.
+// Plan reads the complaints, and tries whether the text can be sealed. It reads the profile's sealing keys.
 func (r ComplaintAnswer) Plan(ctx context.Context, node complaintAnswerer) (*ComplaintStepsPlan, error) {
 	sealer, err := complaints.NewSealer(ctx, node)
 	if err != nil {
@@ -101,7 +102,7 @@ func (r ComplaintAnswer) Plan(ctx context.Context, node complaintAnswerer) (*Com
 			return nil, err
 		}
 	}
-	plan.Warnings = slices.Concat(complaintContentWarnings(sealer, r.Content), complaintReaderWarnings(sealer, plan.keyless))
+	plan.Warnings = slices.Concat(complaintContentWarnings(sealer, r.Content), complaintReaderWarnings(sealer, plan.keyless), plan.Warnings)
 	plan.Warnings = append(plan.Warnings, silenceWarnings(ctx, node, plan.correction())...)
 	// One person may contest a complaint and deal with its papers. Ending it needs two.
 	plan.NeedsSecondPerson = !slices.Contains([]risk.ComplaintAct{risk.ConfirmListing, risk.AskPapers, risk.SendPapers}, r.Answer.Act)
@@ -127,13 +128,20 @@ func (p *ComplaintStepsPlan) addAnswer(complaint *apiv1.Complaint) error {
 	} else if err := r.validateForHub(complaint); err != nil {
 		return err
 	}
+	sealer, reachesFiler := p.sealer.ForComplaint(p.node.Profile(), complaint)
+	step.sealer = sealer
 	p.Steps = append(p.Steps, step)
 	needsAuditor := complaints.NeedsAuditor(complaint, r.Answer.Act, p.sealer.Hub)
 	p.NeedsAuditor = p.NeedsAuditor || needsAuditor
 	if step.WrongParty != nil {
 		return nil
 	}
-	_, keyless, err := p.sealer.Seal(r.Content, complaint.Reporter, complaint.Filer)
+	isFiler := r.Answer.Act == risk.SendPapers || r.Answer.Act == risk.Cancel
+	if !reachesFiler && !isFiler && !r.Content.IsEmpty() {
+		p.Warnings.add(ComplaintFilerCannotRead,
+			i18n.Textf("if the hub opened complaint %s for another institution, that institution cannot read your text until the hub shares it", complaint.Id))
+	}
+	_, keyless, err := sealer.Seal(r.Content, complaint.Reporter, complaint.Filer)
 	p.keyless = append(p.keyless, keyless...)
 	if needsAuditor { // the auditor who signs is a further reader, and may be the only one with a key
 		return nil
@@ -288,7 +296,7 @@ func (p *ComplaintStepsPlan) seal(author *client.Author) (acts []complaints.Prep
 		case p.request.Answer.Act == risk.ShareKeys:
 			acts = append(acts, step.share)
 		default:
-			act, readers, err := p.sealer.PrepareAct(author, step.Complaint, p.request.Answer, p.request.Content)
+			act, readers, err := step.sealer.PrepareAct(author, step.Complaint, p.request.Answer, p.request.Content)
 			if err != nil {
 				return nil, nil, err
 			}

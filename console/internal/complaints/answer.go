@@ -82,6 +82,8 @@ func (h *Handlers) planSubmittedAnswer(pc *web.Page) (a submittedAnswer, err err
 	if a.Answer, err = parseComplaintAnswer(form.Get("act")); err != nil {
 		return a, err
 	}
+	h.KeysMu.RLock()
+	defer h.KeysMu.RUnlock()
 	if a.plan, err = a.Plan(pc.Context(), h.Node); err != nil {
 		return a, explainSealingError(err)
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
@@ -58,8 +59,33 @@ type complaintRow struct {
 	HubStep                              int // the index of the step with the hub's decision, or zero
 }
 
+// newComplaintRow returns the row for the page of a single complaint.
 func (h *Handlers) newComplaintRow(
 	pc *web.Page, complaint *apiv1.Complaint, reporterNames web.NamesByReporter, hub string,
+) complaintRow {
+	return h.describeComplaint(pc, complaint, reporterNames, hub, h.newForwardedLookup(pc))
+}
+
+// newForwardedLookup returns a function that reports whether a complaint that awaits documents is one that we
+// forwarded to the hub. Only our own node knows that. It is asked at most once, and an error counts as no.
+func (h *Handlers) newForwardedLookup(pc *web.Page) func(id string) bool {
+	ownReporter := h.Node.Profile().Reporter
+	load := sync.OnceValue(func() map[string]bool {
+		forwarded := map[string]bool{}
+		filter := &apiv1.ListComplaintsRequest{Reporter: ownReporter, Passed: true, States: []string{risk.AwaitingDocuments.String()}}
+		_, _ = h.Node.Complaints(pc.Context(), filter, func(page *apiv1.ListComplaintsResponse) error {
+			for _, c := range page.Complaints {
+				forwarded[c.Id] = c.Reporter != ownReporter
+			}
+			return nil
+		})
+		return forwarded
+	})
+	return func(id string) bool { return load()[id] }
+}
+
+func (h *Handlers) describeComplaint(
+	pc *web.Page, complaint *apiv1.Complaint, reporterNames web.NamesByReporter, hub string, isForwarded func(id string) bool,
 ) complaintRow {
 	ownReporter := h.Node.Profile().Reporter
 	row := complaintRow{
@@ -86,7 +112,7 @@ func (h *Handlers) newComplaintRow(
 		row.IsOurTurn = ownReporter == hub
 	case "filer":
 		row.WaitingFor = pc.Translate("the institution that filed it")
-		row.IsOurTurn = ownReporter == complaint.Filer && ownReporter != ""
+		row.IsOurTurn = ownReporter != "" && (ownReporter == complaint.Filer || complaint.Filer == "" && isForwarded(complaint.Id))
 	}
 	if row.IsOurTurn {
 		row.WaitingFor = pc.Translate("you")
@@ -250,6 +276,7 @@ func (h *Handlers) readComplaints(pc *web.Page) (rows []complaintRow, isPartial 
 	if err != nil {
 		return nil, false, err
 	}
+	isForwarded := h.newForwardedLookup(pc)
 	for i, filter := range filters {
 		filter.Limit = web.MaxCSVRows
 		next, err := h.Node.Complaints(pc.Context(), filter, func(page *apiv1.ListComplaintsResponse) error {
@@ -259,7 +286,7 @@ func (h *Handlers) readComplaints(pc *web.Page) (rows []complaintRow, isPartial 
 				if i != 0 && !showsClosedComplaints(pc) && (c.Filer != ownReporter || c.Reporter == ownReporter) {
 					continue
 				}
-				row := h.newComplaintRow(pc, c, reporterNames, network.Hub)
+				row := h.describeComplaint(pc, c, reporterNames, network.Hub, isForwarded)
 				row.addLastDeadline(pc.Locale, c, page.Closed)
 				if row.IsLate || pc.URL.Query().Get("view") != viewLate {
 					rows = append(rows, row)
