@@ -88,6 +88,21 @@ func (n *complaintNetwork) stopPayment(merchant, transaction string) (decision s
 	return answer.DecisionId
 }
 
+// waitForState waits until the profile's node has the complaint in the given state.
+func (n *complaintNetwork) waitForState(profile, id string, want risk.ComplaintState) {
+	n.t.Helper()
+	c := n.connect(profile)
+	for size := n.ledgerSize; ; size++ {
+		complaint, err := c.Complaint(n.t.Context(), id, size)
+		if err == nil && complaint.State == want.String() {
+			return
+		}
+		if call, isCall := errors.AsType[*client.CallError](err); err != nil && (!isCall || !call.IsNotFound()) {
+			n.t.Fatal(err)
+		}
+	}
+}
+
 var complaintLink = regexp.MustCompile(`/complaints/([0-9a-f]{32})"`)
 
 // firstComplaint returns the id of the first complaint linked from page.
@@ -149,11 +164,18 @@ func TestObjectionWorkflow(t *testing.T) {
 	wantTexts(t, page, "Needs your action: 1", "<strong>you</strong>", "6 days left")
 	complaint := firstComplaint(t, page)
 	wantTexts(t, reporter.get(200, "complaints/"+complaint), "The terminal changed hands.", "lease.pdf", "If the reporter does not respond by", "Accept the complaint and lift the listing")
+	if page := reporter.get(200, "complaints/"+complaint); strings.Contains(page, "member-2") {
+		t.Errorf("the reporter learns who filed the complaint: %s", page)
+	}
 	page = reporter.post(200, "complaints/listing/"+complaint)
 	for strings.Contains(page, `id="live"`) {
 		page = reporter.get(200, "complaints/listing/0")
 	}
 	wantTexts(t, page, "High-risk merchant", ">Lift<")
+	wantTexts(t, reporter.post(200, "complaints/"+complaint, "act", "ask_papers", "note", "Send the bill of sale."), "the institution that filed it")
+	network.waitForState("member-2", complaint, risk.AwaitingDocuments)
+	wantTexts(t, acquirer.get(200, "complaints"), "Needs your action: 1", "<strong>you</strong>")
+	wantTexts(t, acquirer.get(200, "complaints/"+complaint), "Send the bill of sale.", "<dd>you</dd>")
 	page = reporter.postWithDocument(200, "complaints/papers", "", "", "do", "answer", "id", complaint, "act", "confirm facts_checked", "note", "Two victims.")
 	wantTexts(t, page, "The hub will read your statement and decide within 14 days", "Two victims.")
 	wantTexts(t, reporter.post(200, "complaints/"+complaint, "act", "confirm facts_checked", "note", "Two victims."), "Reporter upheld the listing", "the facts were verified")
@@ -169,10 +191,13 @@ func TestObjectionWorkflow(t *testing.T) {
 	wantTexts(t, auditor.get(200, "complaints/"+complaint), "Two victims.", "The terminal changed hands.", "Text shared with more institutions")
 
 	wantTexts(t, hub.postWithDocument(200, "complaints/papers", "", "", "do", "answer", "id", complaint, "act", "overturn"), "is lifted immediately at all institutions", "against the reporter: 3.")
-	wantTexts(t, hub.post(200, "complaints/"+complaint, "act", "overturn"), "listing lifted by the hub")
+	page = hub.post(200, "complaints/"+complaint, "act", "overturn", "note", "The lease is genuine.")
+	wantTexts(t, page, "<h2>Closed: listing lifted by the hub</h2>", "reason</dt><dd><bdi>The lease is genuine.")
 	wantTexts(t, hub.post(400, "complaints/"+complaint, "act", "uphold"), "has changed since")
 
-	wantTexts(t, acquirer.post(200, "complaints", "receipt", strings.ToUpper(strings.ReplaceAll(receipt, "-", " "))), "Closed: listing lifted by the hub")
+	network.waitForState("member-2", complaint, risk.Overturned)
+	page = acquirer.post(200, "complaints", "receipt", strings.ToUpper(strings.ReplaceAll(receipt, "-", " ")))
+	wantTexts(t, page, "Closed: listing lifted by the hub", "Two victims.", "The lease is genuine.")
 	wantTexts(t, reporter.get(200, "complaints.csv?view=ended"), complaint)
 	text, err := os.ReadFile(network.network.Plan.Profiles["member-1"])
 	if err != nil || !strings.Contains(string(text), "sealing_keys: ['member-1.seal']") {

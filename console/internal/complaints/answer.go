@@ -18,7 +18,7 @@ import (
 // handleComplaintForm reads an objection or an answer and asks the user to confirm it. Attached
 // files are called papers. Only their names and hashes are stored.
 func (h *Handlers) handleComplaintForm(pc *web.Page) error {
-	form, err := readFormWithAttachments(pc, h.Node.Profile().Institution)
+	form, err := readFormWithAttachments(pc)
 	if err != nil {
 		return err
 	}
@@ -82,6 +82,8 @@ func (h *Handlers) planSubmittedAnswer(pc *web.Page) (a submittedAnswer, err err
 	if a.Answer, err = parseComplaintAnswer(form.Get("act")); err != nil {
 		return a, err
 	}
+	h.KeysMu.RLock()
+	defer h.KeysMu.RUnlock()
 	if a.plan, err = a.Plan(pc.Context(), h.Node); err != nil {
 		return a, explainSealingError(err)
 	}
