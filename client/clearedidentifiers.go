@@ -24,7 +24,7 @@ func (run *importRun) omitClearedUnderAnyKey(row Row, report *Report, parts []ca
 		return parts, nil
 	}
 	tokens := run.allTokens(parts)
-	if !hasLabelledNumber(report.Body.Reference) && !slices.ContainsFunc(tokens, func(t []risk.TokenLookup) bool { return len(t) > 1 }) {
+	if !report.hasNewlyMaskedReference() && !slices.ContainsFunc(tokens, func(t []risk.TokenLookup) bool { return len(t) > 1 }) {
 		return parts, nil
 	}
 	index, err := run.loadEarlierListings(parts, tokens)

@@ -412,6 +412,7 @@ func (r *Report) makeListing(s token.Subject, asked risk.TokenLookup, plain risk
 		r.maskedField = maskListing(&masked)
 		content = masked
 	}
+	content = r.withoutIdentifiers(content)
 	content.Note, content.NoteZH = r.cutNote(content.Note), r.cutNote(content.NoteZH)
 	if err := risk.CheckPublish(&it, r.now.UnixMilli()); err != nil {
 		return it, risk.Body{}, AsFieldError(err)

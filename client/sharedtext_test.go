@@ -30,3 +30,20 @@ func TestNotesDoNotShareTheIdentifierOfTheirChange(t *testing.T) {
 		}
 	}
 }
+
+func TestListingsDoNotShareTheirOwnIdentifier(t *testing.T) {
+	const file = "merchant,note,reference,category,exit_how\n0102/990051,0102/990051 exceeded 5000/day,AJ-990051,shop 99 00 51,quote 990051\n"
+	network := newNetwork(t)
+	o := client.RowOptions{Format: client.FormatCSV}
+	if first := importText(t, network, risk.KindMerchant, file, o); first.err != nil || first.Accepted != 1 {
+		t.Fatalf("%s: %v", first.counts(), first.err)
+	}
+	for _, want := range []string{"*** exceeded 5000/day", "shop ***", "quote ***"} {
+		if sent := bytes.Join(network.sent, nil); bytes.Contains(sent, []byte("990051")) || !bytes.Contains(sent, []byte(want)) {
+			t.Errorf("want %q in %q", want, sent)
+		}
+	}
+	if second := importText(t, network, risk.KindMerchant, file, o); second.Unchanged != 1 {
+		t.Errorf("second import of the file: %s", second.counts())
+	}
+}

@@ -1,16 +1,12 @@
 package team
 
 import (
-	"fmt"
 	"io"
 	"maps"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
-
-	"golang.org/x/text/width"
 
 	"github.com/risknet/risknet/console/trail"
 	"github.com/risknet/risknet/risk/mask"
@@ -122,45 +118,7 @@ func (t *Team) MaskNote(note, identifier string) string {
 	return MaskNote(t.Merchants.Mask(note), identifier)
 }
 
-// MaskIdentifiers hides identifiers in a text. People also write them without a prefix such as the acquirer's code,
-// in groups, or with full-width characters.
-func MaskIdentifiers(text string, identifiers ...string) string {
-	const shortest = 4
-	var patterns []string
-	for _, identifier := range identifiers {
-		rest := separator.ReplaceAllString(width.Fold.String(identifier), "")
-		for len(rest) >= shortest {
-			var characters []string
-			for _, c := range rest {
-				characters = append(characters, fmt.Sprintf(`[\x{%x}\x{%x}]`, c, width.LookupRune(c).Wide()))
-			}
-			patterns = append(patterns, strings.Join(characters, separator.String()+"*"))
-			rest = rest[len(prefix.FindString(rest)):]
-		}
-	}
-	pattern, err := regexp.Compile("(?i)" + strings.Join(patterns, "|"))
-	if err != nil || len(patterns) == 0 {
-		return text
-	}
-	pattern.Longest() // one identifier may be a part of another
-	return pattern.ReplaceAllString(text, "***")
-}
-
 // MaskNote hides personal numbers, merchants, and the subject itself.
 func MaskNote(note, identifier string) string {
-	note = MaskIdentifiers(note, identifier)
-	note = merchantOrDate.ReplaceAllStringFunc(note, func(text string) string {
-		if date.MatchString(text) {
-			return text
-		}
-		return "***"
-	})
-	return mask.Text(strings.TrimSpace(note))
+	return mask.Text(strings.TrimSpace(mask.Merchants(mask.Identifiers(note, identifier))))
 }
-
-var (
-	prefix         = regexp.MustCompile(`^(\+86|[^/:]*[/:]?)`) // or all of a text that has none
-	separator      = regexp.MustCompile(`[\s-]`)
-	merchantOrDate = regexp.MustCompile(`\d{4,}/[\w-]+`)
-	date           = regexp.MustCompile(`^20\d\d/`) // or the number of a file, such as 2026/117
-)

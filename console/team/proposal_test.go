@@ -2,23 +2,14 @@ package team
 
 import "testing"
 
-func TestIdentifiersAreMaskedHoweverTheyAreWritten(t *testing.T) {
-	for _, c := range []struct {
-		text, want  string
-		identifiers []string
-	}{
-		{"商户0102/880001多次套现", "商户***多次套现", []string{"0102/880001"}},
-		{"QT-880001", "QT-***", []string{" 0102/880001 "}},
-		{"商户８８０００１", "商户***", []string{"0102/880001"}},
-		{"paid to 4400 7712 34", "paid to ***", []string{"102/4400771234"}},
-		{"K4400771234", "K***", []string{"0102/4400", "102/4400771234"}},
-		{"AJ13905710042", "AJ***", []string{"+86 139-0571-0042"}},
-		{"passport e12345678", "passport ***", []string{"passport/CN/E12345678"}},
-		{"shop_77 again", "*** again", []string{"alipay:shop_77"}},
-		{"TM-17, 多次套现", "TM-17, 多次套现", []string{"0102/17", "", "a(b*[c"}},
+func TestNotesLoseOnlyIdentifiers(t *testing.T) {
+	for note, want := range map[string]string{
+		"Use 5000/day or 20000/week instead":       "Use 5000/day or 20000/week instead",
+		"ticket 88812/A, 0103/770001, 13800138000": "ticket 88812/A, ***, 13*******00",
+		"shop 880001, file 2026/117":               "shop ***, file 2026/117",
 	} {
-		if got := MaskIdentifiers(c.text, c.identifiers...); got != c.want {
-			t.Errorf("%q with %q: got %q, want %q", c.text, c.identifiers, got, c.want)
+		if got := MaskNote(note, "0102/880001"); got != want {
+			t.Errorf("got %q, want %q", got, want)
 		}
 	}
 }

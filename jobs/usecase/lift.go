@@ -14,13 +14,15 @@ import (
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/mask"
 )
 
 // Lift ends listings before they expire. One of Listing, Kind and IDs selects them.
 type Lift struct {
 	// Listing is one of the institution's own listings, as its node has returned it.
 	Listing *apiv1.Listing
-	// Kind and Identifier select the institution's own listings of an identifier.
+	// Kind and Identifier select the institution's own listings of an identifier. With Listing, Identifier is only
+	// masked in the note.
 	Kind       risk.Kind
 	Identifier string
 	// File takes the place of Identifier. It has identifiers, or is a table with removed rows.
@@ -98,12 +100,16 @@ func (r Lift) Plan(ctx context.Context, node liftNode) (*LiftPlan, error) {
 	if err := r.Validate(); err != nil {
 		return nil, err
 	}
-	plan := &LiftPlan{Reason: r.Reason, note: r.Note}
+	plan := &LiftPlan{Reason: r.Reason}
 	if r.Alone {
 		plan.Reason = risk.LiftKeepingCase
 	}
 	if err := r.selectListings(ctx, node, plan); err != nil {
 		return nil, err
+	}
+	plan.note = mask.Identifiers(mask.Text(r.Note), r.Identifier)
+	for _, identifiers := range plan.Removed {
+		plan.note = mask.Identifiers(plan.note, identifiers...)
 	}
 	plan.addWarnings(ctx, node)
 	if !r.AreOwn {

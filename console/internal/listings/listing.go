@@ -272,6 +272,7 @@ func (h *Handlers) readLift(pc *web.Page) (*usecase.LiftPlan, error) {
 		return nil, err
 	}
 	request := usecase.Lift{Listing: listing, Note: pc.PostForm.Get("note")}
+	request.Identifier = h.Identifiers.Lookup(&apiv1.Subject{Kind: listing.Kind, Tokens: []*apiv1.AskedToken{{Epoch: listing.Epoch, Token: listing.Token}}})
 	request.Reason, _ = risk.ParseLiftReason(pc.PostForm.Get("reason")) // the plan refuses a missing one
 	return request.Plan(pc.Context(), h.Node)
 }

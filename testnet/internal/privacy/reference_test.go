@@ -19,13 +19,16 @@ const (
 	maskedReference = "卡号62************96"
 )
 
-// olderAuthor sends reports as v0.5.0 does, with rawReference unmasked.
-type olderAuthor struct{ *client.Author }
+// olderAuthor sends reports as v0.5.0 does, with the reference unmasked.
+type olderAuthor struct {
+	*client.Author
+	reference string
+}
 
 func (a olderAuthor) Do(ctx context.Context, params risk.Params, items []risk.Item, bodies []risk.Body) (*apiv1.Receipt, error) {
 	for i := range bodies {
 		content := must(risk.DecodeListingBody(bodies[i].Data))
-		content.Reference = rawReference
+		content.Reference = a.reference
 		bodies[i] = risk.NewBody(must(content.Encode()))
 		items[i].Commitment = bodies[i].Commit()
 	}
@@ -56,7 +59,7 @@ func TestMaskingAReferenceIsNoNewEvidence(t *testing.T) {
 		}
 	}
 	for _, merchant := range []string{"0102/1", "0102/2", "0102/3"} {
-		n.report("member-1", olderAuthor{author}, merchant, same)
+		n.report("member-1", olderAuthor{author, rawReference}, merchant, same)
 		wantReference(merchant, rawReference)
 	}
 	n.lift("0102/1", risk.LiftWrongReport, "")
@@ -80,4 +83,20 @@ func TestMaskingAReferenceIsNoNewEvidence(t *testing.T) {
 
 	n.report("member-1", author, "0102/3", same)
 	wantReference("0102/3", maskedReference)
+}
+
+func TestMaskingTheIdentifierInAReferenceIsNoNewEvidence(t *testing.T) {
+	const merchant, reference = "0102/990051", "AJ-990051"
+	n := start(t)
+	author := n.author("member-1")
+	same := func(r *client.Report) { r.Body.Reference = reference }
+	n.report("member-1", olderAuthor{author, reference}, merchant, same)
+	n.lift(merchant, risk.LiftWrongReport, "")
+	if reason := n.report("member-1", author, merchant, same); !strings.HasPrefix(reason, "cleared: ") {
+		t.Errorf("the same report of a cleared merchant got %q, want a rejection", reason)
+	}
+	n.report("member-1", author, "0103/990051", same)
+	if got := must(n.clients["member-1"].Listings(n.ctx, risk.KindMerchant, "0103/990051", 0))[0].Reference; got != "AJ-***" {
+		t.Errorf("a new listing has the reference %q", got)
+	}
 }
