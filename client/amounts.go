@@ -139,21 +139,22 @@ func refuseYuanInOtherCurrency(columns []Column, row *Row, currency string) erro
 // For returns a, or else the unit that a table declares. The plain title "amount" gives no unit, which means whole fen.
 // Any other title without a unit is an error, because a wrong guess would be off by a factor of 100.
 func (a AmountUnit) For(rows *RowReader) (AmountUnit, error) {
-	index := slices.IndexFunc(rows.Columns, func(c Column) bool { return c.Field == "amount" })
-	if a != "" || index < 0 {
+	if a != "" {
 		return a, nil
 	}
-	switch title := rows.Columns[index].Name; {
-	case rows.InYuan():
-		return AmountsYuan, nil
-	case listfile.TitleSaysMinorUnits(title):
-		return AmountsFen, nil
-	case strings.EqualFold(strings.TrimPrefix(strings.TrimSpace(norm.NFKC.String(title)), "payment."), "amount"):
-		return "", nil
-	default:
-		return "", problem.Errorf("amount: the column %q does not say whether it is in yuan or in fen; %s", title,
-			problem.Remedy("use --amounts yuan or --amounts fen", "choose the unit of the amounts in the form"))
+	for _, c := range rows.Columns {
+		switch {
+		case c.Field != "amount":
+		case rows.InYuan():
+			return AmountsYuan, nil
+		case listfile.TitleSaysMinorUnits(c.Name):
+			a = AmountsFen
+		case !strings.EqualFold(strings.TrimPrefix(strings.TrimSpace(norm.NFKC.String(c.Name)), "payment."), "amount"):
+			return "", problem.Errorf("amount: the column %q does not say whether it is in yuan or in fen; %s", c.Name,
+				problem.Remedy("use --amounts yuan or --amounts fen", "choose the unit of the amounts in the form"))
+		}
 	}
+	return a, nil
 }
 
 // withAmountUnit returns a copy of c that uses the unit declared by the file, unless the caller

@@ -39,7 +39,7 @@ func checkText(t testing.TB, c *client.Client, text string, o client.RowOptions)
 
 func checkTextWithRetryTimeout(t testing.TB, c *client.Client, text string, o client.RowOptions, retryTimeout time.Duration) (answers []string, err error) {
 	t.Helper()
-	return runChecker(t, &client.Checker{Client: c, Patience: retryTimeout}, text, o)
+	return runChecker(t, &client.Checker{Client: c, Patience: retryTimeout, Template: client.Question{Amounts: client.AmountsFen}}, text, o)
 }
 
 func newDeviceRowReader(text string) (*client.RowReader, error) {
@@ -245,7 +245,7 @@ func TestRowWithoutPayeeIsNotAllowedByDefault(t *testing.T) {
 		false: {"2 allow", "3 allow", "4 allow", "5 payee: required; fill in", "6 deny", "7 subject: required; fill in", "8 limit", "10 device: contains a control"},
 		true:  {"2 allow", "3 allow", "4 allow", "5 allow", "6 deny", "7 allow", "8 limit", "10 device: contains a control"},
 	} {
-		got, err := runChecker(t, &client.Checker{Client: dialNode(t, p, n.address, ""), Template: client.Question{NoSubjects: noSubjects}}, text, o)
+		got, err := runChecker(t, &client.Checker{Client: dialNode(t, p, n.address, ""), Template: client.Question{NoSubjects: noSubjects, Amounts: client.AmountsFen}}, text, o)
 		if err != nil || len(got) != len(want) {
 			t.Fatalf("got %q, %v", got, err)
 		}
