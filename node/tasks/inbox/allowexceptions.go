@@ -61,7 +61,7 @@ func (k *Keeper) readAllowExceptions(view *check.View, now int64) (events []even
 		if err != nil {
 			return nil, 0, err
 		}
-		events = append(events, laterReportEvents(view, exception, token, listings, now)...)
+		events = append(events, k.laterReportEvents(view, exception, token, listings, now)...)
 		if latestEarlyRemovalTime(listings, now) > exception.Changed {
 			counts[exception.Epoch]++
 			maxCount = max(maxCount, counts[exception.Epoch])
@@ -71,7 +71,7 @@ func (k *Keeper) readAllowExceptions(view *check.View, now int64) (events []even
 }
 
 // laterReportEvents returns an event for each listing that was reported or made stricter after an allow exception.
-func laterReportEvents(view *check.View, exception *check.Exception, token risk.Token, listings []risk.ListingDetail, now int64) (events []event) {
+func (k *Keeper) laterReportEvents(view *check.View, exception *check.Exception, token risk.Token, listings []risk.ListingDetail, now int64) (events []event) {
 	if exception.Leaf != 0 { // a release yields to such listings
 		return nil
 	}
@@ -86,7 +86,8 @@ func laterReportEvents(view *check.View, exception *check.Exception, token risk.
 		isLater := start.YieldsToListing(l.ID.Leaf, l.ReportedAt) || start.YieldsToRevision(detail, baseline)
 		isRecent := now-l.ChangedAt < DoneRetention.Milliseconds() // or its closed entry may have been deleted
 		isOwnBlock := second != nil && second.InForce(now) && second.Reporter == l.Reporter && second.Changed > exception.Changed
-		if !isLater || !isRecent || isOwnBlock || !detail.ActiveAt(now) {
+		mayBecomeBlock := l.Reporter == k.reporterID() && now-l.ChangedAt < updateInterval.Milliseconds() // the advice follows the report
+		if !isLater || !isRecent || isOwnBlock || mayBecomeBlock || !detail.ActiveAt(now) {
 			continue
 		}
 		advice := view.StrictestAdvice(exception.Kind, token, []*risk.ListingDetail{detail}, now)
