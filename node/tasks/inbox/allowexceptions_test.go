@@ -48,7 +48,7 @@ func TestUnneededExceptionIsReportedAfterUndo(t *testing.T) {
 
 func TestEachReportAfterAnAllowExceptionRaisesOneTask(t *testing.T) {
 	inbox := newTestInbox(t, acquirerID)
-	earlier := inbox.reportMany(inbox.Members[0], 0, 1)[0]
+	earlier := inbox.reportMany(inbox.Members[1], 0, 1)[0]
 	expires := inbox.At.Add(24 * time.Hour).UnixMilli()
 	allow := check.Exception{Kind: risk.KindPhone, Advice: risk.Allow, Changed: inbox.At.UnixMilli() + 1000, Expires: expires, Keep: expires}
 	set, _ := inbox.checker.EmptyExceptions().With(0, []check.ExceptionChange{{Exception: allow, Tokens: []risk.Token{phoneToken(0)}}})
@@ -62,7 +62,7 @@ func TestEachReportAfterAnAllowExceptionRaisesOneTask(t *testing.T) {
 	}
 	wantState(earlier, "")
 	inbox.At = inbox.At.Add(2 * time.Second) // sooner than the regular scan
-	later := listingIDAt(inbox.Report(inbox.Members[1], 2, phoneToken(0)), 0)
+	later := listingIDAt(inbox.Report(inbox.Members[0], 2, phoneToken(0)), 0)
 	wantState(later, "allowed_reported new")
 	_, err := inbox.Handle("allowed-"+later.String(), StateDone, "Li", "")
 	requireNoError(t, err)
