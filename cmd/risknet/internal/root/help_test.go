@@ -105,12 +105,12 @@ func TestCatalogueHasExactlyTheTextsOfTheHelp(t *testing.T) {
 
 func TestHelpFollowsTheLocale(t *testing.T) {
 	for locale, want := range map[string][]string{
-		"zh_CN.UTF-8": {"用法：", "--expires duration", "（默认：24h0m0s）", "risknet override put --kind ip"},
-		"en_US.UTF-8": {"Usage:", "--expires duration", "(default 24h0m0s)"},
+		"zh_CN.UTF-8": {"用法：", "--expires duration", "（默认：2160h0m0s）", "risknet protect add "},
+		"en_US.UTF-8": {"Usage:", "--expires duration", "(default 2160h0m0s)"},
 	} {
 		t.Setenv("LC_ALL", locale)
 		root, out := NewCommand(), &bytes.Buffer{}
-		root.SetArgs([]string{"override", "put", "--help"})
+		root.SetArgs([]string{"protect", "add", "--help"})
 		root.SetOut(out)
 		if err := root.Execute(); err != nil {
 			t.Fatal(err)
