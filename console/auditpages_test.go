@@ -101,7 +101,8 @@ type fakePastState struct{ *fakeLedger }
 func (s *fakePastState) CheckQuestion(context.Context, *client.Question) (*apiv1.CheckResponse, error) {
 	return s.pastAnswer, s.answerError
 }
-func (s *fakePastState) Close() error { return nil }
+func (s *fakePastState) AnswerAs(string) error { return nil }
+func (s *fakePastState) Close() error          { return nil }
 
 func withAuditorRole(t *testing.T, node *fakeNode) *fakeNode { return withRole(t, node, "auditor") }
 

@@ -6,10 +6,12 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/node"
 	"github.com/risknet/risknet/node/serving"
 	"github.com/risknet/risknet/risk"
@@ -85,6 +87,19 @@ type PastState struct {
 
 // Close closes the replica.
 func (s *PastState) Close() error { return s.replica.Close() }
+
+// AnswerAs selects the institution whose rules apply. The name may be empty only if all institutions had the same rule set.
+func (s *PastState) AnswerAs(institution string) error {
+	if institution != "" {
+		return s.Historical.AnswerAs(institution)
+	}
+	active, err := s.replica.ActiveRules(time.Time{})
+	if err != nil || active.StagedVersion == 0 {
+		return err
+	}
+	return problem.Errorf("institution: required, because rule set %d was active only at %s; name the institution whose node made the decision",
+		active.StagedVersion, strings.Join(active.StagedAt, ", "))
+}
 
 // StateAt returns a [PastState] that answers payment checks from the replica's state. The secret keys
 // are used to hash identifiers into tokens. Checks are evaluated at the given time. If that time is

@@ -41,6 +41,7 @@ func momentForm(values url.Values) []web.Field {
 			Value:   strings.TrimSpace(values.Get("size")),
 		},
 		{Name: "at", Label: "Or a date and time", Type: "datetime-local", Value: strings.TrimSpace(values.Get("at"))},
+		{Name: "institution", Label: "Institution whose node made the decision", Value: strings.TrimSpace(values.Get("institution"))},
 	}
 }
 
@@ -188,7 +189,7 @@ func (h *Handlers) startPastCheck(pc *web.Page) error {
 	number := h.Tasks.Start(func(ctx context.Context, t *web.Task) (any, error) {
 		check := pastCheck{task: <-taskNumberCh, form: form, momentFields: momentFields}
 		var err error
-		check.answer, check.size, err = h.answerPastCheck(ctx, t, lang, m, question)
+		check.answer, check.size, err = h.answerPastCheck(ctx, t, lang, m, momentFields[2].Value, question)
 		if unknownErr, ok := errors.AsType[*audit.UnknownAnswerError](err); ok {
 			check.unknownErr, err = unknownErr, nil
 		}
@@ -206,7 +207,7 @@ func (h *Handlers) showPastCheckFault(pc *web.Page, formErr error) error {
 
 // answerPastCheck answers a check as of a past moment, rebuilding that state unless it is cached.
 func (h *Handlers) answerPastCheck(
-	ctx context.Context, t *web.Task, l web.Locale, m moment, question *client.Question,
+	ctx context.Context, t *web.Task, l web.Locale, m moment, institution string, question *client.Question,
 ) (*apiv1.CheckResponse, uint64, error) {
 	state := &h.pastState
 	showProgress := func(done, total uint64) {
@@ -251,6 +252,9 @@ func (h *Handlers) answerPastCheck(
 		}
 		state.moment = m
 		state.closeOnce.Do(func() { h.closeOnShutdown() })
+	}
+	if err := state.restored.AnswerAs(institution); err != nil {
+		return nil, 0, err
 	}
 	answer, err := state.restored.CheckQuestion(ctx, question)
 	return answer, state.size, err

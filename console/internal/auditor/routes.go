@@ -82,10 +82,11 @@ func (h *Handlers) Area() web.Area {
 var labels = web.Labels{
 	"ledger": {"institution": "Institution", "kind": "Command"},
 	"then": {
-		"kind":   "Kind",
-		"size":   "{field}Ledger size",
-		"at":     "{field}Time",
-		"amount": "Amount",
-		"role":   "Payment role",
+		"institution": "Institution whose node made the decision",
+		"kind":        "Kind",
+		"size":        "{field}Ledger size",
+		"at":          "{field}Time",
+		"amount":      "Amount",
+		"role":        "Payment role",
 	},
 }

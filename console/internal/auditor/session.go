@@ -47,6 +47,8 @@ type Ledger interface {
 
 // RestoredNetwork runs payment checks against a past state of the network.
 type RestoredNetwork interface {
+	// AnswerAs selects the rules for the following checks; see [audit.PastState.AnswerAs].
+	AnswerAs(institution string) error
 	// CheckQuestion runs the payment check that q describes.
 	//
 	// It may return both an answer and a [*audit.UnknownAnswerError]. In that case the

@@ -79,8 +79,7 @@ point. To reproduce a past decision, pass the "size" field of that decision to -
 exact than --at, because a node can be a few seconds behind the ledger.
 
 If a rule set was active at only some institutions, use --institution to specify whose node made the
-decision. By default, the command evaluates the checks as an institution without that rule set would
-have.
+decision.
 
 A node falls back to the previous version of a rule if the new version stops too many payments. The
 ledger does not record this, but the node's decision lists such rules in "braked_rules". Pass their
@@ -230,10 +229,8 @@ func (o *replayOptions) replayChecks(cmd *cobra.Command, replica *audit.Replica,
 	if err != nil {
 		return err
 	}
-	if o.institution != "" {
-		if err := past.AnswerAs(o.institution); err != nil {
-			return err
-		}
+	if err := past.AnswerAs(o.institution); err != nil {
+		return err
 	}
 	if err := past.BrakeRules(o.braked); err != nil {
 		return err
