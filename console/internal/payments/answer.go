@@ -12,6 +12,7 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/jobs/explain"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
@@ -51,6 +52,23 @@ type reasonView struct {
 	RiskType    string // the name of the risk code
 	Text        string
 	Condition   string
+}
+
+// takesPrecedence reports whether the reason is the institution's own advice or a verification, and not a rule.
+func (r reasonView) takesPrecedence() bool {
+	return r.Rule == risk.ReasonOverride || r.Rule == risk.ReasonIdentity
+}
+
+func (r reasonView) sentence(l web.Locale) string {
+	return ReasonSentence(l, r.Rule, r.Text, parseMillis(r.ExpiresAt))
+}
+
+// ReasonSentence returns the text of a reason that is no listing. The text of an exception is only its comment.
+func ReasonSentence(l web.Locale, rule, text string, expiresMS int64) string {
+	if rule != risk.ReasonOverride {
+		return text
+	}
+	return l.Translate("Your institution has set this advice until %s: %s", l.FormatDay(time.UnixMilli(expiresMS), wallclock.Now()), text)
 }
 
 // weightView shows the combined strength of all reports about one subject of the payment.

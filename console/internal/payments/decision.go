@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"math"
 	"net/url"
 	"slices"
 	"strconv"
@@ -42,6 +43,8 @@ type paymentView struct {
 	Channel          string
 	Payee            web.SubjectLink
 	CanRelease       bool // it may be a false positive
+	CanVerify        bool
+	State            *web.Verdict // nil if nothing has happened since the decision
 	Verdict          web.Verdict
 	OpposingReasons  []reasonRow // the reasons to stop the payment
 	Parties          []paymentParty
@@ -171,6 +174,12 @@ func (h *Handlers) showDecision(pc *web.Page, formErr error) error {
 	page.Verdict = verdictSentence(pc.Locale, decision, page.Answer)
 	page.CallerInfo = h.newCustomerGuidance(pc, decision, page.Answer)
 	page.Events = paymentTimeline(pc.Locale, decision, whole, sameOrderDecisions)
+	if whole != nil {
+		page.Error = cmp.Or(page.Error, pc.ExplainError(h.addState(pc, page, decision, whole)))
+	}
+	slices.SortStableFunc(page.Events, func(a, b web.TimelineEvent) int { // newest first, after those without a time
+		return cmp.Compare(cmp.Or(b.AtMS, math.MaxInt64), cmp.Or(a.AtMS, math.MaxInt64))
+	})
 	page.SimilarRefusals = similarRefusals(pc, decision.Id)
 	page.Related, err = relatedPayments(pc, decision, sameOrderDecisions)
 	page.RelatedError = pc.ExplainError(err)
@@ -232,6 +241,11 @@ func holdRequestValues(decision *apiv1.Decision, amount int64) url.Values {
 func reasonRows(pc *web.Page, a *AnswerView, reporterNames web.NamesByReporter) (rows []reasonRow) {
 	strictest, duties := risk.Advice(0), duty.Set(0)
 	for _, r := range a.Reasons {
+		if r.takesPrecedence() {
+			rows = append(rows, reasonRow{Advice: r.Advice, Text: r.sentence(pc.Locale), IsOwn: true})
+		}
+	}
+	for _, r := range a.Reasons {
 		advice, _ := risk.ParseAdvice(r.Advice)
 		if r.Listing == "" {
 			continue
@@ -255,7 +269,7 @@ func reasonRows(pc *web.Page, a *AnswerView, reporterNames web.NamesByReporter) 
 	sharedRow := reasonRow{URL: pc.AbsoluteURL(fmt.Sprintf("rules?version=%d", a.RulesVersion))}
 	var texts, ids []string
 	for _, r := range a.Reasons {
-		if r.Listing != "" {
+		if r.Listing != "" || r.takesPrecedence() {
 			continue
 		}
 		if r.IsOwn { // the page of rules has only the hub's
@@ -307,7 +321,7 @@ func verdictSentence(l web.Locale, decision *apiv1.Decision, a *AnswerView) web.
 }
 
 // mainReasonSentence describes the reason with the strictest advice. On a tie, a listing wins over
-// a rule.
+// a rule. An exception or a verification that gave the advice wins over both.
 //
 // If the payment's advice is step_up or limit, reasons with exactly that advice are preferred. A
 // stricter reason may concern only the settlement with the payee, not the payment itself.
@@ -316,8 +330,12 @@ func mainReasonSentence(l web.Locale, decision *apiv1.Decision, a *AnswerView) w
 	if len(a.Reasons) == 0 {
 		return result
 	}
+	if i := slices.IndexFunc(a.Reasons, func(r reasonView) bool { return r.takesPrecedence() && r.Advice == a.Advice }); i >= 0 {
+		result.Text = a.Reasons[i].sentence(l)
+		return result
+	}
 	reasons := a.Reasons
-	if a.Advice == risk.StepUp.String() || a.Advice == risk.Limit.String() {
+	if a.Advice == risk.StepUp.String() || a.Advice == risk.Limit.String() || slices.ContainsFunc(reasons, reasonView.takesPrecedence) {
 		if matching := slices.DeleteFunc(slices.Clone(reasons), func(r reasonView) bool {
 			return r.Advice != a.Advice
 		}); len(matching) > 0 {
@@ -424,19 +442,13 @@ func (h *Handlers) newCustomerGuidance(pc *web.Page, decision *apiv1.Decision, a
 	return info
 }
 
-// paymentTimeline returns a timeline of the order's checks and the payment's outcomes, newest first.
+// paymentTimeline returns the order's checks and the payment's outcomes.
 func paymentTimeline(l web.Locale, decision *apiv1.Decision, p *stored.Payment, related []*apiv1.Decision) (events []web.TimelineEvent) {
-	tones := map[string]string{
-		"confirmed_fraud": "bad",
-		"charged_back":    "bad",
-		"confirmed_good":  "good",
-		"approved":        "good",
-	}
 	outcomes := reportedOutcomes(p)
 	for _, outcome := range outcomes {
 		events = append(events, web.TimelineEvent{
 			AtMS: outcome.AtMs,
-			Tone: tones[outcome.Result],
+			Tone: outcomeTones[outcome.Result],
 			Text: l.TermLabel(outcome.Result),
 			Note: outcome.Note,
 		})
@@ -446,6 +458,9 @@ func paymentTimeline(l web.Locale, decision *apiv1.Decision, p *stored.Payment, 
 		e := web.TimelineEvent{AtMS: answer.AtMs, Text: l.Translate(string(text), advice), Actor: answer.Node}
 		if answer.Answer.GetAdvice() == risk.Deny.String() {
 			e.Tone = "bad"
+		}
+		if hasVerification(answer.Answer) {
+			e.Note = l.Translate("The payer was verified.")
 		}
 		events = append(events, e)
 	}
@@ -459,9 +474,8 @@ func paymentTimeline(l web.Locale, decision *apiv1.Decision, p *stored.Payment, 
 			addAnswer(answer, web.Phrase("Another check of the same order: %s"))
 		}
 	}
-	slices.SortStableFunc(events, func(a, b web.TimelineEvent) int { return cmp.Compare(b.AtMS, a.AtMS) })
 	if len(outcomes) == 0 {
-		events = slices.Insert(events, 0, web.TimelineEvent{Tone: "warn", Text: l.Translate("No outcome recorded yet.")})
+		events = append(events, web.TimelineEvent{Tone: "warn", Text: l.Translate("No outcome recorded yet.")})
 	}
 	return events
 }
