@@ -2,37 +2,49 @@ package listings
 
 import (
 	"bytes"
-	"cmp"
 	"slices"
-	"time"
 
 	"google.golang.org/protobuf/proto"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/console/internal/payments"
 	"github.com/risknet/risknet/console/internal/web"
+	"github.com/risknet/risknet/jobs/usecase"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/payment"
 )
 
 // AdviceNow is how each page about a subject begins.
 type AdviceNow struct {
 	web.Verdict
-	IsFromListings bool            // and not from an exception
+	IsFromListings bool            // and not from an exception or a rule
+	HasOwnAdvice   bool            // an exception or a private list names the subject
 	Escrows        []*apiv1.Escrow // that have not ended
 	Error          *web.ErrorView
 }
 
-// ReadAdviceNow never guesses: without the node's answer, it says that the advice is not known. If nothing
-// affects payments, the verdict describes those of the subject's listings that concern only onboarding.
-func (h *Handlers) ReadAdviceNow(pc *web.Page, subject *apiv1.Subject, listings ...*apiv1.Listing) AdviceNow {
+// ReadAdviceNow never guesses: without the node's answer, it says that the advice is not known. listings are all
+// listings of the subject. If nothing affects payments, the verdict describes those that concern only onboarding.
+func (h *Handlers) ReadAdviceNow(pc *web.Page, subject *apiv1.Subject, listings []*apiv1.Listing) AdviceNow {
 	now := AdviceNow{Verdict: web.Verdict{Badge: "?", Text: pc.Translate("Your node cannot determine the current advice.")}}
-	if preview, err := h.previewAdvice(pc, subject); err != nil {
+	isAllowed := false
+	if preview, err := h.previewAdvice(pc, withScopes(subject, listings)); err != nil {
 		now.Explanation = pc.ExplainError(err).Text
 	} else {
 		now.Verdict = describePreview(pc, subject.Kind, preview)
 		hasOtherCause := slices.ContainsFunc(preview.Reasons, func(r *apiv1.Reason) bool { return r.Rule != "" })
 		now.IsFromListings = len(preview.Reasons) > 0 && !hasOtherCause
-		if found := web.OnboardingListings(listings); len(found) > 0 && preview.Advice == risk.Allow.String() && preview.Settlement == "" {
-			now.Verdict, now.IsFromListings = pc.OnboardingVerdict(found), false
+		now.HasOwnAdvice = slices.ContainsFunc(preview.Reasons, func(r *apiv1.Reason) bool { return r.Rule == risk.ReasonOverride })
+		isAllowed = preview.Advice == risk.Allow.String() && preview.Settlement == ""
+	}
+	if found := web.OnboardingListings(listings); len(found) > 0 && isAllowed && !now.HasOwnAdvice {
+		now.Verdict, now.IsFromListings = pc.OnboardingVerdict(found), false
+	} else if len(found) > 0 {
+		now.Notices = append(now.Notices, pc.OnboardingVerdict(found).Text)
+	}
+	for _, listing := range listings {
+		if web.StartsLater(listing) {
+			now.Notices = append(now.Notices, pc.Translate("Listing %s comes into force on %s.", listing.Id, web.FormatTime(listing.EffectiveMs)))
 		}
 	}
 	if subject.Kind != risk.KindMerchant.String() || h.Role == web.RoleAuditor {
@@ -57,14 +69,10 @@ var unlistedScopes = map[string]*apiv1.Scope{
 	risk.KindDomain.String(): {Family: uint32(risk.FamilyDomain), Length: 2},
 }
 
-// previewAdvice takes the scope of an address or domain from its listings, because a page's URL has none.
-func (h *Handlers) previewAdvice(pc *web.Page, subject *apiv1.Subject) (*apiv1.PreviewAdviceResponse, error) {
+// withScopes takes the scope of an address or domain from its listings, because a page's URL has none.
+func withScopes(subject *apiv1.Subject, listings []*apiv1.Listing) *apiv1.Subject {
 	if unlistedScopes[subject.Kind] == nil {
-		return h.Node.PreviewAdvice(pc.Context(), subject)
-	}
-	listings, err := h.Node.ListingsOf(pc.Context(), subject.Kind, subject.Tokens)
-	if err != nil {
-		return nil, err
+		return subject
 	}
 	scoped := proto.CloneOf(subject)
 	for _, token := range scoped.Tokens {
@@ -75,7 +83,31 @@ func (h *Handlers) previewAdvice(pc *web.Page, subject *apiv1.Subject) (*apiv1.P
 			}
 		}
 	}
-	return h.Node.PreviewAdvice(pc.Context(), scoped)
+	return scoped
+}
+
+// previewAdvice returns the advice from listings, exceptions and private lists, unless a rule makes a check stricter.
+// A subject that can pay is checked as the payer, and any other as the payee.
+func (h *Handlers) previewAdvice(pc *web.Page, subject *apiv1.Subject) (*apiv1.PreviewAdviceResponse, error) {
+	preview, err := h.Node.PreviewAdvice(pc.Context(), subject)
+	if err != nil {
+		return nil, err
+	}
+	party := &apiv1.Subject{Role: risk.RolePayee.String(), Kind: subject.Kind, Tokens: subject.Tokens}
+	if kind, _ := risk.ParseKind(subject.Kind); payment.IdentifiesPayer(kind) || kind == risk.KindDevice || kind == risk.KindIP {
+		party.Role = risk.RolePayer.String()
+	}
+	answer := pc.LookUp(&apiv1.CheckRequest{Subjects: []*apiv1.Subject{party}})
+	previewed, _ := risk.ParseAdvice(preview.Advice)
+	checked, _ := risk.ParseAdvice(answer.GetAdvice())
+	isDecidingRule := func(r *apiv1.Reason) bool {
+		return r.Rule != "" && r.Advice == answer.Advice && usecase.StopSourceOf(r) != usecase.StoppedByFault
+	}
+	if i := slices.IndexFunc(answer.GetReasons(), isDecidingRule); i >= 0 && checked > previewed {
+		preview.Advice = answer.Advice
+		preview.Reasons = slices.Insert(preview.Reasons, 0, answer.Reasons[i])
+	}
+	return preview, nil
 }
 
 func describePreview(pc *web.Page, kind string, preview *apiv1.PreviewAdviceResponse) web.Verdict {
@@ -95,14 +127,7 @@ func causeOf(pc *web.Page, preview *apiv1.PreviewAdviceResponse) string {
 		if reason.Rule == "" || reason.Advice != preview.Advice {
 			continue
 		}
-		text := reason.Text
-		if pc.Chinese {
-			text = cmp.Or(reason.TextZh, text)
-		}
-		if reason.Rule != risk.ReasonOverride {
-			return text
-		}
-		return pc.Translate("Your institution has set this advice until %s: %s", pc.FormatDay(time.UnixMilli(reason.ExpiresAtMs), pc.Now()), text)
+		return payments.ReasonSentence(pc.Locale, reason.Rule, pc.Localize(reason.Text, reason.TextZh), reason.ExpiresAtMs)
 	}
 	if len(preview.Reasons) == 0 {
 		return pc.Translate("No listing currently affects payments that involve this subject.")

@@ -70,8 +70,12 @@ func (h *Handlers) listingPage(pc *web.Page) error {
 	}
 	subjectQuery := url.Values{"subject": {pc.URL.Query().Get("subject")}}
 	subject, _ := web.ParseSubject(subjectQuery.Get("subject")) // listingFromURL has read it
+	all, err := h.Node.ListingsOf(pc.Context(), subject.Kind, subject.Tokens)
+	if err != nil {
+		return err
+	}
 	page := &listingView{
-		Now:          h.ReadAdviceNow(pc, subject, listing),
+		Now:          h.ReadAdviceNow(pc, subject, all),
 		ListingRow:   h.NewListingRow(pc, listing, reporterNames),
 		StateReason:  listing.Why,
 		IsCurrent:    slices.Contains(web.CurrentListingStates, listing.State),

@@ -51,6 +51,8 @@ type ListingRow struct {
 	ShowsReporter bool
 	PurposeNote   string // set if the listing concerns only onboarding
 
+	StateText                                                     string
+	StartsLater                                                   bool
 	Identifier                                                    string // the raw identifier, if still in memory
 	Case                                                          string // the reporter's case number and note
 	LiftURL                                                       string // URL to withdraw the listing; empty if not allowed
@@ -61,22 +63,24 @@ type ListingRow struct {
 
 func (h *Handlers) NewListingRow(pc *web.Page, listing *apiv1.Listing, reporterNames web.NamesByReporter) ListingRow {
 	row := ListingRow{
-		Identifier: h.Identifiers.Label(&apiv1.Subject{Tokens: []*apiv1.AskedToken{{Token: listing.Token}}}),
-		Root:       pc.Root(),
-		Subject:    pc.LinkSubject(listing.Kind, &apiv1.AskedToken{Epoch: listing.Epoch, Token: listing.Token}),
-		ID:         listing.Id,
-		Kind:       pc.SubjectLabel("", listing.Kind),
-		RiskType:   cmp.Or(pc.RiskTypeName(listing.Code), strconv.Itoa(int(listing.Code))),
-		Level:      strconv.Itoa(int(listing.Level)),
-		List:       listing.List,
-		Advice:     listing.Advice,
-		State:      listing.State,
-		Reporter:   reporterNames.DisplayName(listing.Reporter),
-		ReportedMS: listing.ReportedAtMs,
-		ExpiresMS:  listing.ExpiresAtMs,
-		IsOwn:      listing.Reporter == h.Node.Profile().Reporter,
-		URL:        ListingURL(listing),
-		Case:       pc.JoinWords(listing.Reference, listingNote(pc.Locale, listing)),
+		Identifier:  h.Identifiers.Label(&apiv1.Subject{Tokens: []*apiv1.AskedToken{{Token: listing.Token}}}),
+		Root:        pc.Root(),
+		Subject:     pc.LinkSubject(listing.Kind, &apiv1.AskedToken{Epoch: listing.Epoch, Token: listing.Token}),
+		ID:          listing.Id,
+		Kind:        pc.SubjectLabel("", listing.Kind),
+		RiskType:    cmp.Or(pc.RiskTypeName(listing.Code), strconv.Itoa(int(listing.Code))),
+		Level:       strconv.Itoa(int(listing.Level)),
+		List:        listing.List,
+		Advice:      listing.Advice,
+		State:       listing.State,
+		StateText:   pc.ListingStateText(listing),
+		StartsLater: web.StartsLater(listing),
+		Reporter:    reporterNames.DisplayName(listing.Reporter),
+		ReportedMS:  listing.ReportedAtMs,
+		ExpiresMS:   listing.ExpiresAtMs,
+		IsOwn:       listing.Reporter == h.Node.Profile().Reporter,
+		URL:         ListingURL(listing),
+		Case:        pc.JoinWords(listing.Reference, listingNote(pc.Locale, listing)),
 	}
 	if risk.IsOnboardingOnly(listing.Purposes) {
 		row.PurposeNote = web.Capitalize(pc.Format(risk.OnboardingNote(listing.Kind)))
@@ -448,6 +452,7 @@ func (h *Handlers) sendListingsCSV(pc *web.Page, name string, listings []*apiv1.
 	table.AddColumn("Reported by", func(r ListingRow) string { return r.Reporter })
 	table.AddColumn("Reported", func(r ListingRow) string { return web.FormatTime(r.ReportedMS) })
 	table.AddColumn("Ends", func(r ListingRow) string { return web.FormatTime(r.ExpiresMS) })
+	table.AddColumn("Current state", func(r ListingRow) string { return r.StateText })
 	table.AddMerchantColumns(func(r ListingRow) *apiv1.Subject { return r.Subject.Tokens })
 	return table.SendCSV(name)
 }

@@ -214,7 +214,11 @@ func (a *AnswerView) leadWithOnboarding(l web.Locale, form *CheckForm, listings 
 		isIgnoredRule := isOnboarding && r.Rule != "" && r.Rule != risk.ReasonOverride
 		return r.Advice != risk.Allow.String() && !isIgnoredRule && !slices.ContainsFunc(listings, isListing)
 	})
-	if len(listings) == 0 || hasOtherCause {
+	if len(listings) == 0 {
+		return
+	}
+	if hasOtherCause {
+		a.Verdict.Notices = append(a.Verdict.Notices, l.OnboardingVerdict(listings).Text)
 		return
 	}
 	a.Verdict = l.OnboardingVerdict(listings)

@@ -305,7 +305,7 @@ func (h *Handlers) findListing(pc *web.Page, s *client.SearchText) ([]searchHit,
 			Badge:      pc.Translate("listing"),
 			BadgeClass: "badge",
 			Text:       pc.Translate("%s: %s", pc.KindTitle(l.Kind), pc.RiskTypeName(l.Code)),
-			Details:    pc.TermLabel(l.State),
+			Details:    pc.ListingStateText(l),
 			URL:        listings.ListingURL(l),
 		},
 	}, nil
@@ -344,7 +344,8 @@ func (h *Handlers) findSubject(pc *web.Page, text string, kind risk.Kind, isLike
 	if err != nil {
 		return nil, err
 	}
-	if !isLikely && len(found) == 0 {
+	now := h.listings.ReadAdviceNow(pc, s, found)
+	if !isLikely && len(found) == 0 && !now.HasOwnAdvice {
 		return nil, nil
 	}
 	h.RememberIdentifier(s, text)
@@ -353,22 +354,29 @@ func (h *Handlers) findSubject(pc *web.Page, text string, kind risk.Kind, isLike
 		stopped, hasMore = h.countStopped(pc.Context(), pc.SearchedSubject(s))
 	}
 	result := searchHit{
-		Badge:      pc.Translate("{searchfind}not listed"),
+		Badge:      describeListings(pc.Locale, found, "").Badge,
 		BadgeClass: "badge",
 		Text:       pc.JoinWords(pc.KindTitle(s.Kind), h.Identifiers.Merchant(s).Name),
 		URL:        web.SubjectURL(s),
 	}
 	if current := slices.DeleteFunc(slices.Clone(found), listings.ListingHasEnded); len(current) > 0 {
-		result.Badge = pc.Translate("listed")
-		result.BadgeClass = "badge bad"
 		result.Text = pc.Translate("%s: %s", result.Text, summarizeRiskTypes(pc.Locale, current))
 	}
+	switch {
+	case now.Advice == "": // terminated, or not known
+		result.Badge, result.BadgeClass, result.Details = now.Badge, "badge "+now.Tone, now.Text
+	case now.HasOwnAdvice || now.Advice != risk.Allow.String() && !now.IsFromListings:
+		result.Badge, result.BadgeClass, result.Details = pc.TermLabel(now.Advice), "advice "+now.Advice, now.Text
+	case slices.ContainsFunc(found, isActiveAccusation):
+		result.BadgeClass = "badge bad"
+	}
+	result.Caveat = strings.Join(now.Notices, " ")
 	if stopped > 0 {
 		suffix := ""
 		if hasMore {
 			suffix = "+"
 		}
-		result.Details = pc.Translate("Payments stopped at your institution in the last 30 days: %d%s", stopped, suffix)
+		result.Details = pc.JoinSentences(result.Details, pc.Translate("Payments stopped at your institution in the last 30 days: %d%s", stopped, suffix))
 	}
 	return []searchHit{result}, nil
 }

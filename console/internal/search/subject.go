@@ -107,8 +107,11 @@ func (h *Handlers) subjectPage(pc *web.Page) error {
 		page.Rows = append(page.Rows, row)
 	}
 	page.ObjectionURL = h.listings.ObjectionLink(found)
-	page.Now = h.listings.ReadAdviceNow(pc, subject, found...)
+	page.Now = h.listings.ReadAdviceNow(pc, subject, found)
 	page.Verdict = describeListings(pc.Locale, found, h.Node.Profile().Reporter)
+	if page.Now.HasOwnAdvice && len(found) == 0 {
+		page.Verdict.Text = pc.Translate("Only your institution's own advice applies.")
+	}
 	if now := &page.Now; now.IsFromListings && slices.ContainsFunc(found, isActiveAccusation) {
 		now.Text, now.Explanation = page.Verdict.Text, now.Text+" "+now.Explanation
 	}
@@ -167,6 +170,10 @@ func describeListings(l web.Locale, listings []*apiv1.Listing, ownReporter strin
 				Text:        l.Translate("The listing is suspended while the hub investigates."),
 				Explanation: l.Translate("It is not stopping payments now, but may be reinstated."),
 			}
+		case slices.ContainsFunc(listings, web.StartsLater):
+			return web.Verdict{Badge: l.Translate("not in force yet"), Text: l.Translate("The listing is not in force yet.")}
+		case slices.ContainsFunc(listings, isCurrent):
+			return web.Verdict{Badge: l.TermLabel("victim"), Text: l.Translate("Listed as a victim.")}
 		case len(listings) > 0:
 			return web.Verdict{
 				Badge:       l.Translate("ended"),
@@ -208,5 +215,7 @@ func describeListings(l web.Locale, listings []*apiv1.Listing, ownReporter strin
 // isActiveAccusation reports whether a listing is in force and its subject is not marked as a
 // victim.
 func isActiveAccusation(l *apiv1.Listing) bool {
-	return !listings.ListingHasEnded(l) && l.State != risk.Suspended.String() && l.Role != risk.CaseRoleVictim.String()
+	return isCurrent(l) && !web.StartsLater(l) && l.State != risk.Suspended.String() && l.Role != risk.CaseRoleVictim.String()
 }
+
+func isCurrent(l *apiv1.Listing) bool { return !listings.ListingHasEnded(l) }

@@ -47,6 +47,7 @@ type Verdict struct {
 	Tone        string // colour of the badge: good, info, warn or bad
 	Text        string
 	Explanation string
+	Notices     []string // what the advice does not show, such as a termination
 }
 
 // TimelineEvent is an entry in a timeline.
