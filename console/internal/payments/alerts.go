@@ -90,12 +90,7 @@ func NewAlertView(pc *web.Page, g *AlertGroup, maxPayments int) AlertView {
 		view.ListingURL = web.URL("listings/"+newestAlert.Listing, query)
 		view.Identifier = pc.Session.Identifiers.Label(subject)
 	}
-	sums := map[string]int64{}
-	for _, p := range g.Payments {
-		if (wasNotBlocked(p) || newestAlert.What == paymentReleased) && p.Amount != 0 {
-			sums[p.Currency] += p.Amount
-		}
-	}
+	sums := g.AmountsAtRisk()
 	for _, currency := range slices.Sorted(maps.Keys(sums)) {
 		view.Amounts = append(view.Amounts, pc.FormatKnownMoney(sums[currency], currency))
 	}
@@ -129,12 +124,23 @@ func decisionsQueryForAlert(a *apiv1.Alert) url.Values {
 	}
 }
 
+func isByMoney(pc *web.Page) bool { return pc.URL.Query().Get("by") == "money" }
+
+// alertTable returns the rows of the page and of its export: the groups of each subject.
+func alertTable(pc *web.Page, alerts []*apiv1.Alert) web.Table[[]*AlertGroup] {
+	subjects := groupBySubject(GroupAlerts(alerts))
+	if isByMoney(pc) {
+		sortByMoney(subjects)
+	}
+	return web.NewTable(pc, "alerts", subjects)
+}
+
 func (h *Handlers) alertsPage(pc *web.Page) error {
 	alerts, lostAlerts, isComplete, err := h.Alerts.Read(pc.Context(), h.Node)
 	if err != nil {
 		return err
 	}
-	page := &alertsView{NodeEndpoint: h.Node.Profile().Endpoint}
+	page := &alertsView{IsByMoney: isByMoney(pc), NodeEndpoint: h.Node.Profile().Endpoint}
 	if !isComplete {
 		page.Notes = append(page.Notes,
 			pc.Translate("There are many alerts, so this page shows only those up to %s. Reload to see newer ones.",
@@ -144,10 +150,7 @@ func (h *Handlers) alertsPage(pc *web.Page) error {
 		page.Notes = append(page.Notes,
 			pc.Translate("Alerts that the node removed before the console could read them: %d.", lostAlerts))
 	}
-	subjects := web.NewTable(pc, "alerts", groupBySubject(GroupAlerts(alerts)))
-	if page.IsByMoney = pc.URL.Query().Get("by") == "money"; page.IsByMoney {
-		sortByMoney(subjects.Rows)
-	}
+	subjects := alertTable(pc, alerts)
 	subjects.SelectFromOffset(groupsPerPage)
 	page.Table = h.subjectAlertRows(pc, subjects)
 	return pc.Render(http.StatusOK, "alerts.html", "Look-back alerts", web.URL("alerts", pc.URL.Query()), page)
@@ -262,17 +265,20 @@ func (h *Handlers) reportAction(pc *web.Page, listing string) (confirmation stri
 	return pc.Translate("Recorded. The listing now shows that one more institution took this action, but not which one."), err
 }
 
+// alertsCSV has a line for each payment that the page counts, and its column "Amount" adds up to the page's amounts.
 func (h *Handlers) alertsCSV(pc *web.Page) error {
-	alerts, _, isComplete, err := h.Alerts.Read(pc.Context(), h.Node)
+	alerts, lostAlerts, isComplete, err := h.Alerts.Read(pc.Context(), h.Node)
 	for err == nil && !isComplete {
-		alerts, _, isComplete, err = h.Alerts.Read(pc.Context(), h.Node)
+		alerts, lostAlerts, isComplete, err = h.Alerts.Read(pc.Context(), h.Node)
 	}
 	if err != nil {
 		return err
 	}
-	newestFirst := slices.Clone(alerts)
-	slices.Reverse(newestFirst)
-	table := web.NewTable(pc, "alerts", newestFirst)
+	var payments []*apiv1.Alert
+	for _, groups := range alertTable(pc, alerts).Rows {
+		payments = append(payments, mergeGroups(groups).Payments...)
+	}
+	table := web.NewTable(pc, "alerts", payments)
 	table.AddColumn("Time", func(a *apiv1.Alert) string { return web.FormatTime(a.AtMs) })
 	table.AddColumn("Listing", func(a *apiv1.Alert) string { return web.IDCell(a.Listing) })
 	table.AddColumn("Kind", func(a *apiv1.Alert) string { return pc.SubjectLabel("", a.Kind) })
@@ -286,8 +292,10 @@ func (h *Handlers) alertsCSV(pc *web.Page) error {
 	table.AddColumn("Transaction id", func(a *apiv1.Alert) string { return a.TransactionId })
 	table.AddColumn("Checked", func(a *apiv1.Alert) string { return web.FormatTime(a.CheckedAtMs) })
 	table.AddColumn("Amount", func(a *apiv1.Alert) string {
-		amount, _ := alertAmount(a)
-		return amount
+		if amount, _ := alertAmount(a); isAtRisk(a) {
+			return amount
+		}
+		return ""
 	})
 	table.AddColumn("Currency", func(a *apiv1.Alert) string {
 		_, currency := alertAmount(a)
@@ -296,8 +304,16 @@ func (h *Handlers) alertsCSV(pc *web.Page) error {
 	table.AddColumn("Advice then", func(a *apiv1.Alert) string { return a.AdviceThen })
 	table.AddColumn("Advice now", func(a *apiv1.Alert) string { return a.AdviceNow })
 	table.AddColumn("Rules that stopped the payment", func(a *apiv1.Alert) string { return strings.Join(a.Rules, " ") })
-	table.AddMerchantColumns(func(a *apiv1.Alert) *apiv1.Subject { return &apiv1.Subject{Tokens: []*apiv1.AskedToken{a.Token}} })
-	return table.SendCSV("alerts")
+	table.AddColumn("Amount denied or held", func(a *apiv1.Alert) string {
+		if amount, _ := alertAmount(a); !isAtRisk(a) {
+			return amount
+		}
+		return ""
+	})
+	table.AddMerchantColumns(func(a *apiv1.Alert) *apiv1.Subject {
+		return &apiv1.Subject{Kind: a.Kind, Tokens: []*apiv1.AskedToken{a.Token}}
+	})
+	return table.SendCSV(web.CSVName("alerts", lostAlerts > 0))
 }
 
 // alertAmount returns the amount of an alert's payment in major units, or "" if it is unknown.
@@ -436,6 +452,20 @@ const paymentReleased = "can_go_on"
 func wasNotBlocked(a *apiv1.Alert) bool {
 	return a.AdviceThen != "deny" && a.AdviceThen != "hold_funds"
 }
+
+// AmountsAtRisk returns the group's totals in minor units, by currency.
+func (g *AlertGroup) AmountsAtRisk() map[string]int64 {
+	sums := map[string]int64{}
+	for _, p := range g.Payments {
+		if isAtRisk(p) && p.Amount != 0 {
+			sums[p.Currency] += p.Amount
+		}
+	}
+	return sums
+}
+
+// isAtRisk reports whether the totals include the payment's amount.
+func isAtRisk(a *apiv1.Alert) bool { return wasNotBlocked(a) || a.What == paymentReleased }
 
 // state returns "listed" while the group's listing is in force. Otherwise it returns the reason the
 // listing ended, such as "withdrawn", or "lifted" if the alert has no reason.
