@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/api/activity"
+	"github.com/risknet/risknet/api/stored"
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console/internal/web"
@@ -112,7 +113,26 @@ func (h *Handlers) findDecisions(pc *web.Page, request *apiv1.ListDecisionsReque
 		results.lastResponse = page
 		return nil
 	})
+	if isPerPayment(pc) {
+		results.rows = onePerPayment(results.rows)
+	}
 	return results, err
+}
+
+// isPerPayment reports whether the list has a row for each payment, as a subject's page does, and not for each check.
+func isPerPayment(pc *web.Page) bool { return pc.URL.Query().Get("per") == "payment" }
+
+func onePerPayment(checks []DecisionRow) (rows []DecisionRow) {
+	var decisions []*apiv1.Decision
+	for _, check := range checks {
+		decisions = append(decisions, check.decision)
+	}
+	for _, p := range activity.NewestFirst(stored.GroupAll(decisions)) {
+		row, last := activity.Row(p), p.Last().Source
+		row.Answer = last.Answer
+		rows = append(rows, NewDecisionRow(row))
+	}
+	return rows
 }
 
 func (h *Handlers) decisionsPage(pc *web.Page) error {
@@ -131,14 +151,26 @@ func (h *Handlers) decisionsPage(pc *web.Page) error {
 			page.SubjectLabel = pc.SubjectLabel(request.Subject.Role, request.Subject.Kind)
 			page.Subject = web.SubjectRow{Role: request.Subject.Role, Kind: request.Subject.Kind}
 		}
-		request.Limit = web.RowsPerPage
-		var results decisionResults
-		results, err = h.findDecisions(pc, request)
-		page.Table = web.MapRows(web.NewTable(pc, "decisions", results.rows), func(row DecisionRow) listedDecision { return listDecision(pc, row) })
-		page.ContinueAt("after", results.next)
-		page.Caveats = explainMissingDecisions(pc, request, &results)
+		err = h.addDecisions(pc, page, request)
 	}
 	return showDecisions(pc, page, err)
+}
+
+func (h *Handlers) addDecisions(pc *web.Page, page *decisionsView, request *apiv1.ListDecisionsRequest) error {
+	request.Limit = web.RowsPerPage
+	if isPerPayment(pc) { // the checks of one payment can be far apart
+		request.Limit = web.MaxCSVRows
+	}
+	results, err := h.findDecisions(pc, request)
+	page.Caveats = explainMissingDecisions(pc, request, &results)
+	table := web.NewTable(pc, "decisions", results.rows)
+	if isPerPayment(pc) {
+		err = cmp.Or(err, table.SelectPage(web.RowsPerPage))
+	} else {
+		table.ContinueAt("after", results.next)
+	}
+	page.Table = web.MapRows(table, func(row DecisionRow) listedDecision { return listDecision(pc, row) })
+	return err
 }
 
 // stoppedQuery is the list that the page opens on.
@@ -162,6 +194,10 @@ func showDecisions(pc *web.Page, page *decisionsView, err error) error {
 func explainMissingDecisions(pc *web.Page, request *apiv1.ListDecisionsRequest, results *decisionResults) (gaps []string) {
 	if names := results.lastResponse.Unreachable; len(names) > 0 {
 		gaps = append(gaps, pc.Translate("%s is unreachable, so its decisions are not shown.", strings.Join(names, ", ")))
+	}
+	if isPerPayment(pc) && results.next != "" && len(results.rows) > 0 {
+		gaps = append(gaps, pc.Translate("There are more payments. Only the latest %s checks were read, going back to %s.",
+			explain.FormatNumber(web.MaxCSVRows), web.FormatTime(results.rows[len(results.rows)-1].AtMS)))
 	}
 	if results.lastResponse.LeftOut > 0 {
 		gaps = append(gaps,

@@ -41,7 +41,7 @@ func newActivityView(pc *web.Page, subject *apiv1.Subject, records *ownRecords, 
 	if a == nil {
 		return activityView{}
 	}
-	query := url.Values{"subject": {web.EncodeSubject(activity.OwnTokens(subject))}, "all": {"yes"}}
+	query := url.Values{"subject": {web.EncodeSubject(activity.OwnTokens(subject))}, "all": {"yes"}, "per": {"payment"}}
 	all := sumOf(a.Tallies, func(*apiv1.PaymentTally) bool { return true })
 	frauds := sumOf(a.Tallies, func(t *apiv1.PaymentTally) bool { return outcome.Parse(t.Outcome).IsFraud() })
 	view := activityView{
@@ -176,7 +176,7 @@ func breakdownOf(pc *web.Page, tallies []*apiv1.PaymentTally, query url.Values) 
 		add(pc.TermLabel(advice.String()), "", sumOf(tallies, func(t *apiv1.PaymentTally) bool { return t.Advice == advice.String() }))
 	}
 	for _, result := range []string{"confirmed_fraud", "charged_back", "confirmed_good", "approved", "declined"} {
-		link := web.URL("decisions", url.Values{"subject": query["subject"], "all": query["all"], "outcome": {result}})
+		link := web.URL("decisions", url.Values{"subject": query["subject"], "all": query["all"], "per": query["per"], "outcome": {result}})
 		add(pc.TermLabel(result), link, sumOf(tallies, func(t *apiv1.PaymentTally) bool { return t.Outcome == result }))
 	}
 	add(pc.Translate("No outcome yet"), "", sumOf(tallies, func(t *apiv1.PaymentTally) bool { return t.Outcome == "" }))
