@@ -48,7 +48,7 @@ var deskPages = map[web.Access][]string{
 	{Role: team.Officer, Act: web.ActExport}: {
 		"GET /inbox.csv", "GET /decisions.csv", "GET /alerts.csv", "GET /listings.csv", "GET /found/{number}/listings.csv",
 		"GET /report/{number}/rejects.csv", "GET /exceptions.csv", "GET /holds.csv", "GET /holds/partners.csv",
-		"GET /warnings.csv", "GET /complaints.csv", "GET /network.csv", "GET /permits.csv",
+		"GET /warnings.csv", "GET /complaints.csv", "GET /network.csv", "GET /permits.csv", "GET /merchants.csv",
 		"GET /month.csv", "GET /month.xlsx", "GET /month/print", "GET /comparison/{number}/sheet.csv",
 		"GET /rules.csv", "GET /rules/compare.csv", "GET /rules/trials/{number}/sheet.csv", "GET /rules/hits/{number}/sheet.csv",
 		"GET /terminate/{number}/row.csv", "GET /proposals/{id}/row.csv",

@@ -5,6 +5,9 @@ import (
 	"context"
 	"crypto/ed25519"
 	"errors"
+	"slices"
+
+	"google.golang.org/protobuf/proto"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
@@ -74,8 +77,10 @@ func (n *fakeHubData) RemoveDraft(context.Context, string) error {
 	return nil
 }
 
-func (n *fakeHubData) Permits(context.Context, string, string) (*apiv1.ListPermitsResponse, error) {
-	return cmp.Or(n.permits, &apiv1.ListPermitsResponse{}), nil
+func (n *fakeHubData) Permits(_ context.Context, _, acquirer string) (*apiv1.ListPermitsResponse, error) {
+	response := proto.CloneOf(cmp.Or(n.permits, &apiv1.ListPermitsResponse{}))
+	response.Permits = slices.DeleteFunc(response.Permits, func(p *apiv1.Permit) bool { return acquirer != "" && p.Acquirer != acquirer })
+	return response, nil
 }
 
 func (n *fakeHubData) AskPermit(_ context.Context, product, acquirer string) (string, error) {

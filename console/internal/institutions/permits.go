@@ -61,12 +61,7 @@ func (h *Handlers) showPermits(pc *web.Page, formErr error) error {
 		ReceivingNode: values.Get("asked"),
 		Error:         pc.ExplainError(formErr),
 	}
-	if ownCode := h.ownInstitutionCode(pc); ownCode != "" {
-		page.ShowsAll = values.Get("all") != ""
-		if !page.ShowsAll {
-			page.OwnCode = ownCode
-		}
-	}
+	page.OwnCode, page.ShowsAll = h.selectedAcquirer(pc)
 	response, err := h.Node.Permits(pc.Context(), "", page.OwnCode)
 	if err != nil {
 		return err
@@ -102,6 +97,15 @@ func (h *Handlers) showPermits(pc *web.Page, formErr error) error {
 		}
 	}
 	return pc.Render(web.StatusOf(formErr), "permits.html", "Products", "permits", page)
+}
+
+// selectedAcquirer returns the acquirer whose permits are listed, or "" for all. showsAll is set if a member chose all.
+func (h *Handlers) selectedAcquirer(pc *web.Page) (code string, showsAll bool) {
+	code = h.ownInstitutionCode(pc)
+	if code != "" && pc.Input().Get("all") != "" {
+		return "", true
+	}
+	return code, false
 }
 
 // ownInstitutionCode returns a member's institution code, or "" if the member is not in the code
@@ -160,7 +164,8 @@ func formatLastDay(until int64) string {
 }
 
 func (h *Handlers) permitsCSV(pc *web.Page) error {
-	response, err := h.Node.Permits(pc.Context(), "", "")
+	acquirer, _ := h.selectedAcquirer(pc)
+	response, err := h.Node.Permits(pc.Context(), "", acquirer)
 	if err != nil {
 		return err
 	}

@@ -2,9 +2,14 @@ package today
 
 import (
 	"context"
+	"maps"
 	"net/http"
+	"slices"
+	"strconv"
+	"strings"
 	"time"
 
+	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/console/internal/memo"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/internal/problem"
@@ -79,6 +84,7 @@ type merchantTable struct {
 	Title, Link, Period string
 	IsFlagged           bool
 	Warnings            []string
+	isIncomplete        bool
 }
 
 type merchantRow struct {
@@ -95,6 +101,7 @@ func newMerchantTable(pc *web.Page, t *ranking.Table, rows web.Table[*ranking.Ro
 		Period:   pc.Translate("Last %d days, as of %s", ranking.Days, pc.FormatDayTimeMillis(t.ToMs)),
 		Warnings: pc.FormatAll(t.Warnings(pc.FormatDayTimeMillis)),
 	}
+	view.isIncomplete = len(t.Unreachable) > 0 || t.LeftOut > 0 || t.ReadFromMs > 0 || t.CompleteFromMs > 0
 	if t.IsFlagged {
 		view.Title, view.IsFlagged = pc.Translate("Flagged merchants"), true
 		view.Link += "?view=flagged"
@@ -135,30 +142,73 @@ func (h *Handlers) loadMerchantsPanel(pc *web.Page) (panel merchantsPanel) {
 	return panel
 }
 
-func (h *Handlers) merchantsPage(pc *web.Page) error {
+// readRanking returns the view in the URL, or nil while the first ranking is being computed.
+func (h *Handlers) readRanking(pc *web.Page, wait time.Duration, pageSize int) (*merchantTable, error) {
 	name := pc.URL.Query().Get("view")
 	if name != "" && name != "disputed" && name != "flagged" {
-		return web.Errorf("view: must be disputed or flagged")
+		return nil, web.Errorf("view: must be disputed or flagged")
 	}
-	var view *merchantTable // nil while the first ranking is being computed
-	if r := h.loadRankings(web.BriefWait); r != nil {
-		if r.err != nil {
-			return r.err
-		}
-		t := r.disputed
-		if name == "flagged" {
-			t = r.flagged
-		}
-		rows := web.NewTable(pc, "merchants", t.Rows)
-		if err := rows.SelectPage(web.RowsPerPage); err != nil {
-			return err
-		}
-		shown, err := t.Complete(pc.Context(), h.Node, rows.Rows)
-		if err != nil {
-			return err
-		}
-		rows.Rows = shown.Rows
-		view = newMerchantTable(pc, shown, rows)
+	r := h.loadRankings(wait)
+	if r == nil {
+		return nil, nil
+	}
+	if r.err != nil {
+		return nil, r.err
+	}
+	t := r.disputed
+	if name == "flagged" {
+		t = r.flagged
+	}
+	rows := web.NewTable(pc, "merchants", t.Rows)
+	if err := rows.SelectPage(pageSize); err != nil {
+		return nil, err
+	}
+	shown, err := t.Complete(pc.Context(), h.Node, rows.Rows)
+	if err != nil {
+		return nil, err
+	}
+	rows.Rows = shown.Rows
+	return newMerchantTable(pc, shown, rows), nil
+}
+
+func (h *Handlers) merchantsPage(pc *web.Page) error {
+	view, err := h.readRanking(pc, web.BriefWait, web.RowsPerPage)
+	if err != nil {
+		return err
 	}
 	return pc.Render(http.StatusOK, "merchants.html", "Merchant ranking", web.URL("merchants", pc.URL.Query()), view)
+}
+
+// maxExportedMerchants is lower than other exports' limit, because each row takes requests to the nodes.
+const maxExportedMerchants = 2000
+
+func (h *Handlers) merchantsCSV(pc *web.Page) error {
+	view, err := h.readRanking(pc, web.SlowDataTimeout, maxExportedMerchants)
+	if err != nil {
+		return err
+	}
+	if view == nil {
+		return pc.Redirect(web.URL("merchants", pc.URL.Query())) // the page shows that it is loading
+	}
+	count, share := "Disputes", "Dispute rate"
+	if view.IsFlagged {
+		count, share = "Flagged payments", "Share of attempts"
+	}
+	view.AddColumn(count, func(r merchantRow) string { return web.NumberCell(r.Count) })
+	view.AddColumn("Payments", func(r merchantRow) string { return strings.ReplaceAll(r.PaymentsText(), ",", "") })
+	view.AddColumn(share, func(r merchantRow) string { return r.ShareText() })
+	view.AddColumn("Payers", func(r merchantRow) string { return web.NumberCell(r.Payers) })
+	currencies := map[string]int64{}
+	for _, r := range view.Rows {
+		maps.Copy(currencies, r.Amounts)
+	}
+	for _, currency := range slices.Sorted(maps.Keys(currencies)) {
+		view.AddTitledColumn(pc.Translate("Amount")+" ("+currency+")", func(r merchantRow) string { return web.AmountCell(r.Amounts[currency], currency) })
+	}
+	if view.IsFlagged {
+		view.AddColumn("Most common reason", func(r merchantRow) string { return r.Why })
+	}
+	view.AddColumn("Terminated", func(r merchantRow) string { return strconv.FormatBool(r.IsTerminated) })
+	view.AddMerchantColumns(func(r merchantRow) *apiv1.Subject { return r.Merchant })
+	return view.SendCSV(web.CSVName("merchants", view.PageCount > 1 || view.isIncomplete))
 }

@@ -45,7 +45,8 @@ func (h *Handlers) Area() web.Area {
 			"GET /today":     h.todayPage,
 			"GET /today.csv": h.todayCSV,
 
-			"GET /merchants": h.merchantsPage,
+			"GET /merchants":     h.merchantsPage,
+			"GET /merchants.csv": h.merchantsCSV,
 		},
 		Labels: labels,
 	}

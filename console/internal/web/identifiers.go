@@ -10,6 +10,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console/merchants"
+	"github.com/risknet/risknet/risk"
 )
 
 // KnownIdentifiers maps tokens back to the identifiers that the user has entered in this session, and to the
@@ -99,14 +100,20 @@ func (pc *Page) LinkSubject(kind string, tokens ...*apiv1.AskedToken) SubjectLin
 	return link
 }
 
-// AddMerchantCells adds a number and a name to each row below a sheet's titles, if the desk has a table of merchants.
+// AddMerchantCells adds a merchant's number and name, if they are known, and the subject's tag to each row below a
+// sheet's titles.
 func (pc *Page) AddMerchantCells(sheet [][]string, subjectOf func(row int) *apiv1.Subject) {
-	if pc.Session.Identifiers.Merchants == nil {
-		return
-	}
-	sheet[0] = append(sheet[0], pc.Translate("Merchant number"), pc.Translate("Merchant name"))
+	sheet[0] = append(sheet[0], pc.Translate("Merchant number"), pc.Translate("Merchant name"), pc.Translate("{subject}Tag"))
 	for i := range sheet[1:] {
-		merchant := pc.Session.Identifiers.Merchant(subjectOf(i))
-		sheet[i+1] = append(sheet[i+1], merchant.Number, merchant.Name)
+		subject := subjectOf(i)
+		link := pc.LinkSubject(subject.GetKind(), subject.GetTokens()...)
+		number := pc.Session.Identifiers.Merchant(subject).Number
+		if subject.GetKind() == risk.KindMerchant.String() {
+			number = link.Identifier
+		}
+		if link.Tag != "" {
+			link.Tag = "#" + link.Tag
+		}
+		sheet[i+1] = append(sheet[i+1], number, link.Name, link.Tag)
 	}
 }

@@ -126,7 +126,12 @@ func (p *Paging) link(param, value string) string {
 
 // AddColumn adds a column to the CSV file. title is a text of the catalogue.
 func (t *Table[Row]) AddColumn(title string, cell func(Row) string) {
-	t.columns = append(t.columns, csvColumn[Row]{t.pc.Translate(title), cell})
+	t.AddTitledColumn(t.pc.Translate(title), cell)
+}
+
+// AddTitledColumn is like AddColumn for a title that is already translated.
+func (t *Table[Row]) AddTitledColumn(title string, cell func(Row) string) {
+	t.columns = append(t.columns, csvColumn[Row]{title, cell})
 }
 
 // AddMerchantColumns ends the CSV file's rows as [Page.AddMerchantCells] does.
