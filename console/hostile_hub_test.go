@@ -227,7 +227,7 @@ func TestInstitutionListIsPaginated(t *testing.T) {
 		node.institutions = append(node.institutions, &apiv1.Institution{Reporter: id.String(), Role: "member", Stage: "live", Reported: 9, Precision: 987, AdmittedAtMs: time.Now().UnixMilli()})
 	}
 	web := openConsole(t, node, "institutions")
-	wantTexts(t, web.get(200, "institutions"), "Page 1 of 3", "Weight of its reports", "Reports 9 · Lifted as an error 0", "98.7%", "Next page")
+	wantTexts(t, web.get(200, "institutions"), "Page 1 of 3", "Weight of its reports", "Reports 9 · Errors counted 0", "98.7%", "Next page")
 	wantTexts(t, web.get(200, "institutions?stage=live&page=3"), "Page 3 of 3")
 	wantTexts(t, web.get(400, "institutions?page=4"), "page: must be from 1 to 3")
 	if rows := strings.Count(web.get(200, "institutions.csv"), "98.7%"); rows != 120 {

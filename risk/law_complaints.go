@@ -46,6 +46,18 @@ func complaintPenalty(endState ComplaintState, ground Ground, isLate bool) uint6
 	return penalty
 }
 
+// ComplaintErrors returns the errors that an answer costs the reporter from protocol 8 on: usually, and if it is the
+// reporter's first lost complaint of a year. The first two together cost at least firstTwo. An amendment is no loss,
+// so firstTwo is then zero.
+func ComplaintErrors(act ComplaintAct, ground Ground, isLate bool) (usual, first, firstTwo uint64) {
+	endState := complaintTransitions[act].toState
+	usual = complaintPenalty(endState, ground, isLate)
+	if usual == 0 || endState == Mitigated {
+		return usual, usual, 0
+	}
+	return usual, min(usual, maxErrorsForFirstLoss), minErrorsForTwoLosses
+}
+
 // applyWithTexts applies a command that covers n complaints and carries one encrypted text for
 // each. Because the texts are encrypted, only their length can be validated.
 // A [TextRecord] tracks where each text is stored and when it is destroyed.

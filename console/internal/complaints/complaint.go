@@ -286,15 +286,11 @@ func parseComplaintAnswer(text string) (answer risk.ComplaintAnswer, err error) 
 func describeEffects(l web.Locale, complaint *apiv1.Complaint, answer risk.ComplaintAnswer) []string {
 	switch answer.Act {
 	case risk.Concede:
-		falseReports := 1 // the penalty for conceding; a late answer adds one
-		if complaint.Late {
-			falseReports++
-		}
-		return append(describeLiftEffects(l, complaint), penaltyText(l, complaint, falseReports))
+		return append(describeLiftEffects(l, complaint), penaltyText(l, complaint, risk.Concede))
 	case risk.ConfirmListing:
 		return []string{
 			l.Translate("The listing is unchanged. The hub will read your statement and decide within 14 days."),
-			l.Translate("Errors counted against the reporter if the hub lifts the listing: %d.", penalty(complaint, 3)),
+			l.Translate("If the hub lifts the listing: %s", penaltyText(l, complaint, risk.Overturn)),
 		}
 	case risk.AskPapers:
 		return []string{l.Translate("The listing is unchanged. Your deadline is paused until the documents arrive, for up to 7 days. You can request documents only once.")}
@@ -308,30 +304,27 @@ func describeEffects(l web.Locale, complaint *apiv1.Complaint, answer risk.Compl
 		if answer.AtMost == 0 {
 			return []string{
 				l.Translate("The listing remains and marks its subject as a victim, so no institution stops a payment because of it."),
-				penaltyText(l, complaint, 1),
+				penaltyText(l, complaint, risk.Amend),
 			}
 		}
 		return []string{
 			l.Translate("The listing remains. Its strictest advice becomes: %s.", l.TermLabel(answer.AtMost.String())),
-			penaltyText(l, complaint, 1),
+			penaltyText(l, complaint, risk.Amend),
 		}
 	case risk.Overturn:
-		return append(describeLiftEffects(l, complaint), penaltyText(l, complaint, 3))
+		return append(describeLiftEffects(l, complaint), penaltyText(l, complaint, risk.Overturn))
 	}
 	return nil
 }
 
-func penaltyText(l web.Locale, complaint *apiv1.Complaint, falseReports int) string {
-	return l.Translate("Errors counted against the reporter: %d.", penalty(complaint, falseReports))
-}
-
-// penalty returns how many false reports count against the reporter. If the complaint's ground is
-// risk.NoLongerApplies, the listing was originally correct, so one fewer counts.
-func penalty(complaint *apiv1.Complaint, falseReports int) int {
-	if complaint.Ground == risk.NoLongerApplies.String() {
-		return falseReports - 1
+// penaltyText gives each case, because a node does not tell how many complaints a reporter has lost.
+func penaltyText(l web.Locale, complaint *apiv1.Complaint, act risk.ComplaintAct) string {
+	ground, _ := risk.ParseGround(complaint.Ground)
+	usual, first, firstTwo := risk.ComplaintErrors(act, ground, complaint.Late)
+	if firstTwo == 0 {
+		return l.Translate("Errors counted against the reporter: %d.", usual)
 	}
-	return falseReports
+	return l.Translate("Errors counted against the reporter: %d for its first lost complaint in a year. The second brings the total to at least %d, and each later one counts %d.", first, firstTwo, usual)
 }
 
 func describeLiftEffects(l web.Locale, complaint *apiv1.Complaint) []string {
