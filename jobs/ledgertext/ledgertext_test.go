@@ -63,14 +63,14 @@ func TestSentenceSaysWhoDidWhat(t *testing.T) {
 	names := map[string]string{hub.String(): "Clearing-House", bank.String(): "100%s Bank"}
 	narrator := &Narrator{Institution: func(id string) string { return names[id] }, Keys: map[risk.ID]string{li.Key: "li"}, Node: sets}
 	for want, line := range map[string]*audit.Line{
-		"(key 77a1811e) published rule set 1: +a, +b":                      publish(1),
-		"(key 77a1811e) published rule set 2: +big-jewellery, -b, ~a":      publish(2),
-		"(key 77a1811e) published rule set 3: +b, -big-jewellery, ~a":      publish(3), // same text as set 1
-		"(key 77a1811e) published rule set 4":                              publish(4),
-		"(key 77a1811e) published the rule set with hash 0900000000000000": entry(5, &risk.PublishRules{Hash: risk.Hash{9}}, wang),
-		"(keys li 17943ecb, 77a1811e) activated rule set 2":                entry(1, &risk.ActivateRules{Version: 2}, li, wang),
-		"(key 77a1811e) tried to activate rule sets: rule set 2":           refused(entry(1, &risk.ActivateRules{Version: 2}, wang)),
-		"(key 77a1811e) set the policy":                                    entry(1, &risk.SetPolicy{}, wang),
+		"(key 77a1811e) published rule set 1: +a, +b":                                      publish(1),
+		"(key 77a1811e) published rule set 2, compared with set 1: +big-jewellery, -b, ~a": publish(2),
+		"(key 77a1811e) published rule set 3, compared with set 2: +b, -big-jewellery, ~a": publish(3), // same text as set 1
+		"(key 77a1811e) published rule set 4":                                              publish(4),
+		"(key 77a1811e) published the rule set with hash 0900000000000000":                 entry(5, &risk.PublishRules{Hash: risk.Hash{9}}, wang),
+		"(keys li 17943ecb, 77a1811e) activated rule set 2":                                entry(1, &risk.ActivateRules{Version: 2}, li, wang),
+		"(key 77a1811e) tried to activate rule sets: rule set 2":                           refused(entry(1, &risk.ActivateRules{Version: 2}, wang)),
+		"(key 77a1811e) set the policy":                                                    entry(1, &risk.SetPolicy{}, wang),
 		"(key 77a1811e) and 100%s Bank (key 05000000) recorded the application of 100%s Bank as member": entry(1,
 			&risk.RecordApplication{Reporter: bank, Role: risk.RoleMember}, wang, risk.Signer{Reporter: bank, Key: risk.ID{5}}),
 	} {

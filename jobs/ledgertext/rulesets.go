@@ -40,8 +40,10 @@ func (n *Narrator) publication(ctx context.Context, hash risk.Hash, at time.Time
 	}
 	before, after := n.loadRuleSet(ctx, version-1), n.loadRuleSet(ctx, version)
 	if before != nil && after != nil {
-		if changes := markChanges(explain.Compare(before, after)); len(changes) > 0 {
+		if changes := markChanges(explain.Compare(before, after)); len(changes) > 0 && version == 1 {
 			return i18n.Textf("{ledger}published rule set %d: %s", version, explain.RuleList(changes))
+		} else if len(changes) > 0 { // the preceding set may never have been in force
+			return i18n.Textf("{ledger}published rule set %d, compared with set %d: %s", version, version-1, explain.RuleList(changes))
 		}
 	}
 	return i18n.Textf("{ledger}published rule set %d", version)

@@ -26,7 +26,7 @@ type Narrator struct {
 }
 
 // Sentence says who signed an entry and what it did, as in
-// "Clearing-House (keys 17943ecb, 77a1811e) published rule set 5: +big-jewellery".
+// "Clearing-House (keys 17943ecb, 77a1811e) published rule set 5, compared with set 4: +big-jewellery".
 func (n *Narrator) Sentence(ctx context.Context, line *audit.Line) i18n.Text {
 	return i18n.Textf("{ledger}%s %s", n.signers(line), n.action(ctx, line))
 }
