@@ -2,6 +2,7 @@ package today
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"html/template"
 	"net/http"
@@ -10,9 +11,11 @@ import (
 	"time"
 
 	"golang.org/x/sync/errgroup"
+	"google.golang.org/grpc/codes"
 
 	"github.com/risknet/risknet/api/activity"
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console/internal/columnchart"
 	"github.com/risknet/risknet/console/internal/inbox"
 	"github.com/risknet/risknet/console/internal/web"
@@ -87,7 +90,9 @@ func (h *Handlers) startPage(pc *web.Page) error {
 		counts = h.readCheckCounts(ctx, now)
 		return nil
 	})
-	if err := group.Wait(); err != nil {
+	if err := group.Wait(); h.isGuest(pc, err) {
+		return pc.Render(http.StatusOK, "guest.html", "Today", "inbox", nil)
+	} else if err != nil {
 		return err
 	}
 	h.inbox.CountTasks(entries, 0)
@@ -106,6 +111,15 @@ func (h *Handlers) startPage(pc *web.Page) error {
 	page.Benefit = newBenefitView(pc, h.loadBenefit())
 	page.Merchants = h.loadMerchantsPanel(pc)
 	return pc.Render(http.StatusOK, "start.html", "Today", "inbox", page)
+}
+
+// isGuest reports whether the inbox was refused only because the node belongs to another institution.
+func (h *Handlers) isGuest(pc *web.Page, inboxErr error) bool {
+	if call, ok := errors.AsType[*client.CallError](inboxErr); !ok || call.Status.Code() != codes.PermissionDenied {
+		return false
+	}
+	_, err := h.Node.RuleSets(pc.Context()) // any member may read them
+	return err == nil
 }
 
 // checkCounts holds the hourly counts of the displayed hours and their baseline.
