@@ -39,6 +39,9 @@ type Request struct {
 	Subject string            `json:"subject,omitempty"` // kind and tokens
 	Fields  trail.Details     `json:"fields,omitempty"`
 	Notes   map[string]string `json:"notes,omitempty"` // masked free text, which stays out of the trail
+	// Counts and Source show what was proposed after the upload is gone. Source is a masked rule set.
+	Counts trail.Details `json:"counts,omitempty"`
+	Source string        `json:"source,omitempty"`
 	// HasIdentifier and HasUpload say what was in memory when it was proposed.
 	HasIdentifier bool `json:"has_identifier,omitempty"`
 	HasUpload     bool `json:"has_upload,omitempty"`

@@ -93,6 +93,8 @@ func describeImport(l web.Locale, plan *web.Plan, tried *importResult) {
 	plan.Add(l.Translate("Lines read"), strconv.Itoa(tried.Read))
 	plan.Facts = append(plan.Facts, importCounts(l, tried, false)...)
 	plan.Lines = importNotes(l, tried)
+	plan.Counts = importDetails(tried)
+	delete(plan.Counts, trail.DetailRange)
 }
 
 func describeReportForm(pc *web.Page, plan *web.Plan, r *report) {

@@ -144,7 +144,7 @@ func (h *Handlers) showProposal(pc *web.Page, formErr error) error {
 		err = p.Failure
 	}
 	if !p.IsWaiting() && page.IsInvolved {
-		page.Proposed = slices.Concat(pc.DescribeDetails(p.Fields), pc.DescribeDetails(p.Notes))
+		page.Proposed = slices.Concat(pc.DescribeDetails(p.Fields), pc.DescribeDetails(p.Notes), pc.DescribeDetails(p.Counts))
 		h.Desk.Proposals.MarkSeen(p.ID, person)
 	}
 	if page.CanDecide && page.Review != nil && page.Review.Try != nil {

@@ -26,7 +26,8 @@ type Plan struct {
 	Subject *apiv1.Subject // may be nil
 	Facts   []Option
 	Lines   []string
-	Source  string // a text to show as it is
+	Source  string        // a text to show as it is
+	Counts  trail.Details // of an upload; they are stored with the proposal
 
 	// Fields and Notes name what is kept of the form. The plan must have validated the Fields, because
 	// they go to the disk and the trail. Notes are free text, and are masked.
@@ -141,6 +142,7 @@ func (pc *Page) propose(plan *Plan) error {
 	if plan.Subject != nil {
 		p.Subject, p.Identifier = EncodeSubject(plan.Subject), pc.Session.Identifiers.Lookup(plan.Subject)
 	}
+	p.Counts, p.Source = plan.Counts, desk.MaskNote(plan.Source, p.Identifier)
 	p.Fields, p.Notes = trail.Details{}, map[string]string{}
 	for _, name := range plan.Fields {
 		p.Fields[name] = pc.PostForm.Get(name)
