@@ -362,12 +362,14 @@ func (h *Handlers) findSubject(pc *web.Page, text string, kind risk.Kind, isLike
 	if current := slices.DeleteFunc(slices.Clone(found), listings.ListingHasEnded); len(current) > 0 {
 		result.Text = pc.Translate("%s: %s", result.Text, summarizeRiskTypes(pc.Locale, current))
 	}
-	switch {
+	switch isListed := slices.ContainsFunc(found, isActiveAccusation); {
+	case now.Advice == "" && now.Tone == "" && isListed: // the advice is not known
+		result.BadgeClass, result.Details = "badge bad", now.Text
 	case now.Advice == "": // terminated, or not known
 		result.Badge, result.BadgeClass, result.Details = now.Badge, "badge "+now.Tone, now.Text
 	case now.HasOwnAdvice || now.Advice != risk.Allow.String() && !now.IsFromListings:
 		result.Badge, result.BadgeClass, result.Details = pc.TermLabel(now.Advice), "advice "+now.Advice, now.Text
-	case slices.ContainsFunc(found, isActiveAccusation):
+	case isListed:
 		result.BadgeClass = "badge bad"
 	}
 	result.Caveat = strings.Join(now.Notices, " ")
