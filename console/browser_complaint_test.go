@@ -22,8 +22,8 @@ func TestComplaintWorkflowByKeyboard(t *testing.T) {
 		decisions[language] = network.stopPayment("0102/M-"+language, "T-"+language)
 	}
 	for _, tc := range []struct{ language, notice, objectionForm, receipt, queue, opened, statement, effect, decisionEffect, result string }{
-		{"en", "Action taken", "Record the person's statement", "Receipt for your appeal", "complaints from institutions: 1", "opened", "The terminal changed hands", "The hub will read your statement and decide within 14 days", "against the reporter: 3.", "Closed: listing lifted by the hub"},
-		{"zh-CN", "处置措施", "请记录当事人的陈述", "申诉受理编号", "待受理异议申诉：1 件", "已受理", "终端已转让", "清算机构将在 14 天内裁定", "误报 3 次", "已办结：清算机构裁定解除名单记录"},
+		{"en", "Action taken", "Record the person's statement", "Receipt for your appeal", "complaints from institutions: 1", "opened", "The terminal changed hands", "The hub will read your statement and decide within 14 days", "against the reporter: 2 for its first lost complaint", "Closed: listing lifted by the hub"},
+		{"zh-CN", "处置措施", "请记录当事人的陈述", "申诉受理编号", "待受理异议申诉：1 件", "已受理", "终端已转让", "清算机构将在 14 天内裁定", "首次申诉成立计 2 次", "已办结：清算机构裁定解除名单记录"},
 	} {
 		t.Run(tc.language, func(t *testing.T) {
 			chrome := startBrowser(t, tc.language)

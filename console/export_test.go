@@ -3,6 +3,7 @@ package console
 import (
 	"context"
 	"os"
+	"path"
 	"regexp"
 	"slices"
 	"strings"
@@ -55,6 +56,18 @@ func (c *Console) MenuPatterns() (patterns []string) {
 		}
 	}
 	slices.Sort(patterns)
+	return patterns
+}
+
+// DownloadPatterns returns the route patterns that end in a file name.
+func (c *Console) DownloadPatterns() (patterns []string) {
+	for _, area := range c.areas {
+		for pattern := range area.Routes {
+			if path.Ext(pattern) != "" {
+				patterns = append(patterns, strings.TrimPrefix(pattern, "GET /"))
+			}
+		}
+	}
 	return patterns
 }
 
