@@ -190,7 +190,7 @@ func TestObjectionWorkflow(t *testing.T) {
 	hub.post(200, "complaints/share/"+complaint, "reader", textBetween(t, hub.get(200, "complaints/"+complaint), `name="reader"><option value=""></option><option value="`, `"`))
 	wantTexts(t, auditor.get(200, "complaints/"+complaint), "Two victims.", "The terminal changed hands.", "Text shared with more institutions")
 
-	wantTexts(t, hub.postWithDocument(200, "complaints/papers", "", "", "do", "answer", "id", complaint, "act", "overturn"), "is lifted immediately at all institutions", "against the reporter: 3.")
+	wantTexts(t, hub.postWithDocument(200, "complaints/papers", "", "", "do", "answer", "id", complaint, "act", "overturn"), "is lifted immediately at all institutions", "against the reporter: 2 for its first lost complaint")
 	page = hub.post(200, "complaints/"+complaint, "act", "overturn", "note", "The lease is genuine.")
 	wantTexts(t, page, "<h2>Closed: listing lifted by the hub</h2>", "reason</dt><dd><bdi>The lease is genuine.")
 	wantTexts(t, hub.post(400, "complaints/"+complaint, "act", "uphold"), "has changed since")

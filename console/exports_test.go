@@ -39,7 +39,6 @@ type export struct {
 // documents are the downloads that are not compared with a page.
 var documents = []string{
 	"terminate/{number}/row.csv", "proposals/{id}/row.csv", // a case, for importing it again
-	"inbox.csv",               // has all tasks, whatever the page shows
 	"month.csv", "month.xlsx", // the monthly report
 	"verify.csv", "today.csv", "comparison/{number}/sheet.csv", // several parts of a page in one file
 }
@@ -185,6 +184,7 @@ func exportsOfRealNodes(t *testing.T) []export {
 	s.pay("D-1", "0102/OTHER", "step_up")
 	web.post(200, "exceptions", "kind", "merchant", "value", "0102/C", "advice", "deny", "until", dateInAMonth(), "comment", "known")
 	await.Condition(t, "each listing has its alerts", func() bool { return strings.Count(web.get(200, "alerts"), ">listing ") == 3 })
+	web.waitForText("inbox?all=no", "Look-back")
 	subject, err := s.member.ListedSubject(t.Context(), risk.KindMerchant, badMerchant)
 	s.Must(err)
 	about := web.waitForPage(fmt.Sprintf("about?subject=merchant~%d.%x", subject.Tokens[0].Epoch, subject.Tokens[0].Token))
@@ -207,6 +207,8 @@ func exportsOfRealNodes(t *testing.T) []export {
 		{route: "alerts.csv", web: web, page: "alerts?by=money", key: "Tag", total: 61 * 300},
 		{route: "merchants.csv", web: web, page: "merchants", key: "Tag", total: 600},
 		{route: "merchants.csv", web: web, page: "merchants?view=flagged", key: "Tag", total: 300},
+		{route: "inbox.csv", web: web, page: "inbox?all=yes", key: "What"},
+		{route: "inbox.csv", web: web, page: "inbox?all=no&what=payments_passed", key: "What", total: 61 * 300},
 		{route: "listings.csv", web: web, page: "listings?view=newest", key: "Listing"},
 		{route: "found/{number}/listings.csv", web: web, page: web.postAndFollow("found?view=all", nil), key: "Listing"},
 		{route: "exceptions.csv", web: web, page: "exceptions", key: "Why"},

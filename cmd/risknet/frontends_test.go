@@ -164,6 +164,10 @@ func commandFrontEnd(site *desktest.Site) func(frontEndJob) string {
 			seen, _ = runAsMember(site, "day.csv", job.file, "report", "close", "--dry-run", "--amounts", "yuan", "--currency", job.currency, "--file")
 		case job.file != "":
 			seen, _ = runAsMember(site, "ours.txt", job.file, "list", "import", "--kind", job.kind)
+			if strings.Contains(seen, "add --paid-too") { // as a person presses the button in the other front ends
+				confirmed, _ := runAsMember(site, "ours.txt", job.file, "list", "import", "--kind", job.kind, "--paid-too")
+				seen += confirmed
+			}
 		default:
 			seen, _ = runAsMember(site, "", "", "list", "add", "--kind", job.kind, fmt.Sprint("--exact=", job.exact), job.value)
 		}

@@ -52,6 +52,10 @@ var removedOnPurpose = []string{
 	"undo_as_errors",
 	// A trial had this only if a rule would start with empty counters, which no rule does now.
 	"cold_starts",
+	// An import had this only if it sent a list of paid subjects without a confirmation, which none does now.
+	"entry",
+	// This was a prefix in the source, not a metric.
+	"risknet_own_",
 }
 
 // requiredNames returns the lines of a released file that must still exist.

@@ -3,6 +3,7 @@ package inbox
 import (
 	"cmp"
 	"errors"
+	"maps"
 	"net/http"
 	"net/url"
 	"slices"
@@ -69,6 +70,8 @@ type inboxEntry struct {
 	DeadlineMS            int64
 	TaskURL, TaskText     string // of its own page, which only a desk has
 	IsOfSameSubject       bool   // as the row above
+
+	sums map[string]int64 // AmountText, by currency
 }
 
 // resultOptions returns the results that the user can record when closing an entry.
@@ -110,10 +113,7 @@ func (h *Handlers) Show(pc *web.Page, status int, page *View) error {
 	case h.Role != web.RoleHub && !page.ShowsClosed:
 		h.CountTasks(entries, 0) // refreshes the menu's cached counts
 	}
-	subjects := h.subjectsOf(pc, entries)
-	page.QuickFilters, entries = h.filterEntries(pc, page, entries, query)
-	sortByDeadline(entries, pc.Now())
-	subjects.putTogether(entries)
+	entries, subjects := h.selectEntries(pc, page, entries)
 	for _, e := range entries {
 		if e.State != "done" {
 			page.OpenCount++
@@ -139,6 +139,15 @@ func (h *Handlers) Show(pc *web.Page, status int, page *View) error {
 	}
 	h.addPassedMoney(pc, page.Rows)
 	return pc.Render(status, "inbox.html", "Inbox", web.URL("inbox", pc.URL.Query()), page)
+}
+
+// selectEntries returns the rows of the page and of its export, in their order.
+func (h *Handlers) selectEntries(pc *web.Page, page *View, all []*apiv1.InboxEntry) (entries []*apiv1.InboxEntry, subjects subjectsByEntry) {
+	subjects = h.subjectsOf(pc, all)
+	page.QuickFilters, entries = h.filterEntries(pc, page, all, pc.URL.Query())
+	sortByDeadline(entries, pc.Now())
+	subjects.putTogether(entries)
+	return entries, subjects
 }
 
 func (h *Handlers) newEntry(pc *web.Page, e *apiv1.InboxEntry, subjects subjectsByEntry) inboxEntry {
@@ -172,7 +181,7 @@ func (h *Handlers) newEntry(pc *web.Page, e *apiv1.InboxEntry, subjects subjects
 		row.UndoURL = web.UndoURL(e.UndoFrom, e.UndoTo, e.Reporter)
 	}
 	if e.Amount != 0 {
-		row.AmountText = pc.FormatKnownMoney(e.Amount, e.Currency)
+		row.AmountText, row.sums = pc.FormatKnownMoney(e.Amount, e.Currency), map[string]int64{e.Currency: e.Amount}
 	}
 	if e.State != "done" {
 		row.DeadlineMS = entryDeadline(e)
@@ -198,7 +207,7 @@ func (h *Handlers) addPassedMoney(pc *web.Page, rows []inboxEntry) {
 	for _, group := range payments.GroupAlerts(alerts) {
 		if row := byListing[group.Newest.Listing]; row != nil {
 			view := payments.NewAlertView(pc, group, 0)
-			row.Subject, row.AmountText = view.Subject, strings.Join(view.Amounts, " + ")
+			row.Subject, row.AmountText, row.sums = view.Subject, strings.Join(view.Amounts, " + "), group.AmountsAtRisk()
 		}
 	}
 }
@@ -336,37 +345,40 @@ func (h *Handlers) handleEntry(pc *web.Page) error {
 }
 
 func (h *Handlers) inboxCSV(pc *web.Page) error {
-	entries, err := h.InboxEntries(pc.Context(), true)
+	page := &View{ShowsClosed: pc.URL.Query().Get("all") == "yes"}
+	entries, err := h.InboxEntries(pc.Context(), page.ShowsClosed)
 	if err != nil {
 		return err
 	}
-	table := web.NewTable(pc, "inbox", entries)
-	table.AddColumn("Time", func(e *apiv1.InboxEntry) string { return apiv1.FormatMillis(e.AtMs) })
-	table.AddColumn("What", func(e *apiv1.InboxEntry) string { return e.What })
-	table.AddColumn("State", func(e *apiv1.InboxEntry) string { return e.State })
-	table.AddColumn("Taken by", func(e *apiv1.InboxEntry) string { return e.By })
-	table.AddColumn("About", func(e *apiv1.InboxEntry) string {
-		return strings.TrimSpace(e.Kind + " " + h.Identifiers.Lookup(web.SubjectOfEntry(e)))
+	entries, subjects := h.selectEntries(pc, page, entries)
+	table := web.MapRows(web.NewTable(pc, "inbox", entries), func(e *apiv1.InboxEntry) inboxEntry { return h.newEntry(pc, e, subjects) })
+	h.addPassedMoney(pc, table.Rows)
+	table.AddColumn("Time", func(e inboxEntry) string { return apiv1.FormatMillis(e.AtMs) })
+	table.AddColumn("What", func(e inboxEntry) string { return e.Title })
+	table.AddColumn("State", func(e inboxEntry) string { return pc.TermLabel(e.State) })
+	table.AddColumn("Taken by", func(e inboxEntry) string { return e.By })
+	table.AddColumn("About", func(e inboxEntry) string {
+		return strings.TrimSpace(e.Kind + " " + h.Identifiers.Lookup(web.SubjectOfEntry(e.InboxEntry)))
 	})
-	table.AddColumn("Listing", func(e *apiv1.InboxEntry) string { return web.IDCell(e.Listing) })
-	table.AddColumn("Advice", func(e *apiv1.InboxEntry) string { return e.Advice })
-	table.AddColumn("Complaint", func(e *apiv1.InboxEntry) string { return e.Complaint })
-	table.AddColumn("Due", func(e *apiv1.InboxEntry) string { return apiv1.FormatMillis(e.DueMs) })
-	table.AddColumn("{inbox}Result", func(e *apiv1.InboxEntry) string { return e.Result })
-	table.AddColumn("How the complaint ended", func(e *apiv1.InboxEntry) string { return e.Outcome })
-	table.AddColumn("Partner", func(e *apiv1.InboxEntry) string { return e.Partner })
-	table.AddColumn("Order", func(e *apiv1.InboxEntry) string { return e.Order })
-	table.AddColumn("Amount", func(e *apiv1.InboxEntry) string {
-		if e.Amount == 0 {
-			return ""
+	table.AddColumn("Listing", func(e inboxEntry) string { return web.IDCell(e.Listing) })
+	table.AddColumn("Advice", func(e inboxEntry) string { return e.Advice })
+	table.AddColumn("Complaint", func(e inboxEntry) string { return e.Complaint })
+	table.AddColumn("Due", func(e inboxEntry) string { return apiv1.FormatMillis(e.DueMs) })
+	table.AddColumn("{inbox}Result", func(e inboxEntry) string { return pc.ValueText(web.Field{Options: resultOptions(pc.Locale)}, e.Result) })
+	table.AddColumn("How the complaint ended", func(e inboxEntry) string { return e.OutcomeText })
+	table.AddColumn("Partner", func(e inboxEntry) string { return e.Partner })
+	table.AddColumn("Order", func(e inboxEntry) string { return e.Order })
+	table.AddColumn("Amount", func(e inboxEntry) string {
+		var amounts []string
+		for _, currency := range slices.Sorted(maps.Keys(e.sums)) {
+			amounts = append(amounts, web.AmountCell(e.sums[currency], currency))
 		}
-		return web.AmountCell(e.Amount, e.Currency)
+		return strings.Join(amounts, " + ")
 	})
-	table.AddColumn("Currency", func(e *apiv1.InboxEntry) string { return e.Currency })
-	table.AddColumn("Hold request", func(e *apiv1.InboxEntry) string { return e.Hold })
-	table.AddColumn("Warning", func(e *apiv1.InboxEntry) string { return e.Warning })
-	subjects := h.subjectsOf(pc, entries)
-	table.AddMerchantColumns(func(e *apiv1.InboxEntry) *apiv1.Subject { return subjects[e.Id] })
+	table.AddColumn("Currency", func(e inboxEntry) string { return strings.Join(slices.Sorted(maps.Keys(e.sums)), " + ") })
+	table.AddColumn("Hold request", func(e inboxEntry) string { return e.Hold })
+	table.AddColumn("Warning", func(e inboxEntry) string { return e.Warning })
+	table.AddMerchantColumns(func(e inboxEntry) *apiv1.Subject { return e.Subject.Tokens })
 	return table.SendCSV("inbox")
 }
 
