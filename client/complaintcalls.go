@@ -28,11 +28,13 @@ type ComplaintContent struct {
 // IsEmpty reports whether the content has neither a text nor documents.
 func (c ComplaintContent) IsEmpty() bool { return c.Text == "" && len(c.Papers) == 0 }
 
-// DocumentInfo describes a document. The document itself is not sent. Nor is the name of the
-// institution that has it, because the parties to a complaint must not learn each other's names.
+// DocumentInfo describes a document. The document itself is not sent.
 type DocumentInfo struct {
 	Name   string `json:"name"`
 	SHA256 string `json:"sha256,omitempty"`
+	// Holder is the institution that has the document. Only complaints from v0.9.0 or earlier name it, because the
+	// parties must not learn each other's names.
+	Holder string `json:"holder,omitempty"`
 }
 
 // Complaint returns the complaint with the given ID, still encrypted. The node must have at least

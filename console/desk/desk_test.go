@@ -153,7 +153,7 @@ func TestBackupRestoresRetriesAndNoProposals(t *testing.T) {
 
 func TestDeskWarnsOfNodesWithoutEditors(t *testing.T) {
 	site, officer, _ := startTeam(t)
-	officer.Await("exceptions", "At node n2, any certificate")
+	officer.Await("exceptions", "At node n2, your officers")
 	officer.Get("http://"+site.Config.Probes+"/metrics").Want(200, "risknet_desk_node_warnings 1", "risknet_desk_sessions 2")
 	wantInLog(site, "At node n2")
 	desktest.New(t, "another").Start().SignIn("vera", "viewers").Await("proposals", "Node n2 does not let the desk")
