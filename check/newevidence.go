@@ -2,6 +2,7 @@ package check
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/risk/duty"
@@ -61,10 +62,12 @@ func (w *workspace) hasNewEntry(e duty.Exception, s *Subject) bool {
 	}
 	for i := range s.Asked {
 		key := Key{s.Asked[i].Kind, s.Asked[i].Token}
-		for _, set := range w.view.ownLists.byAdvice {
-			if entry, isInForce := w.findIn(set, key); isInForce && e.YieldsToEntry(entry.Advice, entry.Since) {
-				return true
-			}
+		isNewIn := func(set *Exceptions) bool {
+			entry, isInForce := w.findIn(set, key)
+			return isInForce && e.YieldsToEntry(entry.Advice, entry.Since)
+		}
+		if slices.ContainsFunc(w.view.ownLists.byAdvice, isNewIn) || slices.ContainsFunc(w.view.ownLists.newer, isNewIn) {
+			return true
 		}
 		if entry, isInForce := w.findIn(w.view.ownLists.singles, key); isInForce && e.IsAllowlist() && e.YieldsToEntry(entry.Advice, entry.Changed) {
 			return true
@@ -105,19 +108,4 @@ func (w *workspace) isAllowedUnderOlderKey(lookups []risk.TokenLookup, index int
 		}
 	}
 	return false
-}
-
-// OwnListedSince returns since when the own lists have given a token the duties of this advice, in Unix milliseconds. It
-// returns zero if they do not give it at time now.
-func (v *View) OwnListedSince(k Key, advice risk.Advice, now int64) (since int64) {
-	if v.ownLists == nil {
-		return 0
-	}
-	for _, set := range v.ownLists.byAdvice {
-		e, isInForce := set.find(set.hasher.fingerprint(k), k, now)
-		if isInForce && duty.Covers(e.Advice, advice) {
-			since = e.Since // the closest advice comes last
-		}
-	}
-	return since
 }

@@ -81,6 +81,36 @@ func TestExceptionYieldsToLaterEvidence(t *testing.T) {
 	}
 }
 
+func TestAllowYieldsToALaterBlockThatAnOlderOneOutlasts(t *testing.T) {
+	entry := func(id string, advice risk.Advice, since, expires int64) ExceptionChange {
+		e := Exception{Kind: merchantKey.Kind, Advice: advice, Comment: id, Since: since, Expires: expires, Keep: expires}
+		return ExceptionChange{e, []risk.Token{merchantKey.Token}}
+	}
+	older, later := entry("a", risk.Deny, reportTime-2, farFuture), entry("b", risk.Deny, reportTime+1, farFuture-1)
+	expired := entry("c", risk.Deny, reportTime+2, reportTime+3)
+	for name, c := range map[string]struct {
+		entries []ExceptionChange
+		want    risk.Advice
+	}{
+		"two older blocks":             {[]ExceptionChange{older, entry("b", risk.Deny, reportTime-1, farFuture-1)}, risk.Allow},
+		"a later block":                {[]ExceptionChange{older, later}, risk.Deny},
+		"an expired block":             {[]ExceptionChange{older, expired}, risk.Allow},
+		"a later and an expired block": {[]ExceptionChange{older, later, expired}, risk.Deny},
+	} {
+		source := newTestSource()
+		checker := newChecker(t, source, 0, Config{Now: func() time.Time { return time.UnixMilli(reportTime + 10) }})
+		batch := source.write(func(map[Key][]risk.ListingDetail) {}, nil, nil)
+		batch.Protocol = 11
+		checker.ApplyBatch(batch)
+		set, _ := checker.EmptyExceptions().With(0, []ExceptionChange{entry("known", risk.Allow, reportTime, farFuture)})
+		checker.SetExceptions(set)
+		checker.SetOwnLists(c.entries)
+		if got := mustCheck(t, checker, queryFor(merchantKey)).Advice; got != c.want {
+			t.Errorf("%s: got %s, want %s", name, got, c.want)
+		}
+	}
+}
+
 func TestAllowHidesAdviceThatMovedToANewKey(t *testing.T) {
 	for name, c := range map[string]struct {
 		protocol     uint32

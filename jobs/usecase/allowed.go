@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"iter"
+	"maps"
+	"math"
 	"slices"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
@@ -84,6 +86,43 @@ func (a allowExceptions) warningsFor(keys iter.Seq[kindAndToken]) (w Warnings) {
 			e.Comment, e.Kind))
 	}
 	return w
+}
+
+// IsBlock reports whether an import gives advice that is stricter than observe, and so wins over earlier exceptions.
+func IsBlock(list *apiv1.OwnList) bool {
+	advice, err := risk.ParseAdvice(list.GetAdvice())
+	return err == nil && advice > risk.Observe
+}
+
+// warnOfHiddenEntries warns of the allow exceptions for the file's entries, unless a later block wins over them.
+func (l *ownList) warnOfHiddenEntries(ctx context.Context, inForce []*apiv1.OwnList) Warnings {
+	allowed, hiding := readAllowExceptions(ctx, l.node), allowExceptions{}
+	oldest := int64(math.MaxInt64)
+	for _, part := range l.parts {
+		for key := range keysInForce(part.Groups) {
+			if e := allowed[key]; e != nil {
+				hiding[key], oldest = e, min(oldest, e.Origin.GetAtMs())
+			}
+		}
+	}
+	for _, list := range inForce {
+		if list.AtMs <= oldest || !IsBlock(list) {
+			continue
+		}
+		groups, _ := readGroups(ctx, l.node, list.Id) // after an error, the warning stays
+		for i, group := range groups {
+			since := cmp.Or(group.SinceMs, list.AtMs)
+			if listname.IsSingle(list.Source) {
+				since = list.AtMs
+			}
+			for key := range keysInForce(groups[i : i+1]) {
+				if e := hiding[key]; e != nil && since > e.Origin.GetAtMs() {
+					delete(hiding, key)
+				}
+			}
+		}
+	}
+	return hiding.warningsFor(maps.Keys(hiding))
 }
 
 // isAllowedAfter reports whether an allow exception from after a time may hide the list's single entry. Tokens do

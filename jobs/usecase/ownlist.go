@@ -65,6 +65,9 @@ func (p *ImportPlan) applyOnlyHere(ctx context.Context, importer *client.Importe
 		Source: list.source.String(), Advice: p.request.ownAdvice(), Epoch: list.epoch,
 		Entries: uint32(read.Own), Sync: p.request.Sync && mayReplace && !isOlderFile,
 	}
+	if p.request.OnlyHere && p.request.HasChosenExpiry && !p.request.Sync { // a sync that is held back shortens nothing
+		head.ExpiresAtMs = importer.Template.Item.Expiry
+	}
 	if head.Sync {
 		head.Entries += list.carryOver()
 		result.Lifted = read.Lifted
@@ -84,6 +87,9 @@ func (p *ImportPlan) applyOnlyHere(ctx context.Context, importer *client.Importe
 		return ImportResult{Warnings: result.Warnings}, err
 	}
 	result.OwnList = &OwnListResult{response.Changed, response.LaggingNodes}
+	if IsBlock(head) {
+		result.Warnings = append(result.Warnings, list.warnOfHiddenEntries(ctx, response.Lists)...)
+	}
 	return result, nil
 }
 

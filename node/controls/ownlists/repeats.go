@@ -1,6 +1,7 @@
 package ownlists
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
@@ -13,7 +14,7 @@ import (
 
 // A nightly import without a sync would store another copy of its list every night. So an import replaces each
 // earlier one of which it repeats at least half, and takes over the other entries. Imports with little in common
-// stay apart, so that each can be undone.
+// stay apart, so that each can be undone. An expiry that the user has chosen also replaces longer entries.
 
 // targetPartBytes is the size at which a part with entries that were taken over is full.
 const targetPartBytes = 128 << 10
@@ -40,12 +41,19 @@ func (s stored) absorbRepeated(u *upload, now int64) (replaced []*apiv1.OwnList,
 			expiries[token] = max(expiries[token], group.Expires)
 		}
 	}
+	var chosen map[risk.Token]int64
+	if u.hasChosenExpiry {
+		chosen = maps.Clone(expiries)
+	}
+	isShortened := func(g check.ExceptionChange) bool {
+		return slices.ContainsFunc(g.Tokens, func(t risk.Token) bool { return chosen[t] != 0 && chosen[t] < g.Expires })
+	}
 	for _, old := range candidates {
 		groups := slices.DeleteFunc(groupsOf(old, s.parts), func(g check.ExceptionChange) bool { return len(g.Tokens) > 0 && g.Expires <= now })
-		if !isMostlyRepeated(groups, expiries) {
+		if !isMostlyRepeated(groups, expiries) && !slices.ContainsFunc(groups, isShortened) {
 			continue
 		}
-		if err := u.takeOver(groups, expiries); err != nil {
+		if err := u.takeOver(groups, expiries, chosen); err != nil {
 			return nil, err
 		}
 		replaced = append(replaced, old)
@@ -66,8 +74,9 @@ func isMostlyRepeated(groups []check.ExceptionChange, expiries map[risk.Token]in
 	return repeated > 0 && 2*repeated >= total
 }
 
-// takeOver adds the entries that outlast those of u. expiries has the ends of u's entries, and is kept up to date.
-func (u *upload) takeOver(groups []check.ExceptionChange, expiries map[risk.Token]int64) error {
+// takeOver adds the entries that outlast those of u, except for the chosen ones. expiries has the ends of u's
+// entries, and is kept up to date.
+func (u *upload) takeOver(groups []check.ExceptionChange, expiries, chosen map[risk.Token]int64) error {
 	part, size := &apiv1.OwnListPart{}, 0
 	for _, old := range groups {
 		group := &apiv1.OwnListGroup{Kind: old.Kind.String(), Scope: wire.Scope(old.Scope), ExpiresAtMs: old.Expires, SinceMs: old.Since}
@@ -75,7 +84,7 @@ func (u *upload) takeOver(groups []check.ExceptionChange, expiries map[risk.Toke
 			if expiries[token] == 0 {
 				u.list.Entries++
 			}
-			if expiries[token] < old.Expires {
+			if expiries[token] < old.Expires && chosen[token] == 0 {
 				expiries[token] = old.Expires
 				group.Tokens = append(group.Tokens, token[:]...)
 			}

@@ -18,13 +18,16 @@ func TestRepeatedImportKeepsOneCopy(t *testing.T) {
 		endsAt                  int64
 		want                    string // the entries that are taken over, if the earlier import is replaced
 	}{
-		"the same file":         {file, "deny", "abcd", 200, "[]"},
-		"a row has left":        {file, "deny", "abce", 200, "[d 100 5]"},
-		"a shorter life":        {file, "deny", "abc", 50, "[abcd 100 5]"},
-		"little in common":      {file, "deny", "axyz", 200, "apart"},
-		"other advice":          {file, "step_up", "abcd", 200, "apart"},
-		"an interim block":      {"unconfirmed-01020304: phone", "deny", "abcd", 200, "apart"},
-		"a single entry, again": {"single/0123456789abcdef: phone", "deny", "abcd", 200, "apart"},
+		"the same file":               {file, "deny", "abcd", 200, "[]"},
+		"a row has left":              {file, "deny", "abce", 200, "[d 100 5]"},
+		"a shorter life":              {file, "deny", "abc", 50, "[abcd 100 5]"},
+		"a chosen expiry":             {file, "deny", "abc", 50, "[d 100 5]"},
+		"a chosen expiry for one row": {file, "deny", "a", 50, "[bcd 100 5]"},
+		"a chosen, later expiry":      {file, "deny", "a", 200, "apart"},
+		"little in common":            {file, "deny", "axyz", 200, "apart"},
+		"other advice":                {file, "step_up", "abcd", 200, "apart"},
+		"an interim block":            {"unconfirmed-01020304: phone", "deny", "abcd", 200, "apart"},
+		"a single entry, again":       {"single/0123456789abcdef: phone", "deny", "abcd", 200, "apart"},
 	} {
 		uploadOf := func(id, advice, letters string, endsAt int64) *upload {
 			u := &upload{list: &apiv1.OwnList{Id: id, Source: c.source, Advice: advice, AtMs: 5}}
@@ -39,6 +42,7 @@ func TestRepeatedImportKeepsOneCopy(t *testing.T) {
 			return u
 		}
 		old, u := uploadOf("old", "deny", "abcd", 100), uploadOf("new", c.advice, c.letters, c.endsAt)
+		u.hasChosenExpiry = strings.HasPrefix(name, "a chosen")
 		s := stored{lists: []*apiv1.OwnList{old.list}, parts: map[string][]string{"old": old.parts}}
 		if _, err := s.recordsFor(u, 10); err != nil {
 			t.Fatal(err)

@@ -15,7 +15,6 @@ import (
 
 	"github.com/risknet/risknet/api/rpcerror"
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/loop"
 	"github.com/risknet/risknet/node/base/env"
@@ -75,14 +74,18 @@ type upload struct {
 	list  *apiv1.OwnList
 	parts []string
 	bytes int
+
+	since           map[risk.Token]int64 // of the entries that the list has already
+	hasChosenExpiry bool                 // the entries replace longer ones
 }
 
 var errFull = rpcerror.Errorf(problem.TooMuch, "only-here: your own lists would exceed the limit of about four million entries; replace earlier imports with --sync, or undo some (see risknet override list)")
 
-func (u *upload) add(part *apiv1.OwnListPart, view *check.View, now int64) error {
+func (u *upload) add(part *apiv1.OwnListPart, k *Keeper, now int64) error {
 	if u.list == nil {
 		given := part.List
 		u.list = &apiv1.OwnList{Id: given.GetId(), Source: given.GetSource(), Advice: given.GetAdvice(), Entries: given.GetEntries(), Epoch: given.GetEpoch(), Sync: given.GetSync()}
+		u.hasChosenExpiry = given.GetExpiresAtMs() != 0
 	}
 	part.List = nil
 	value, err := part.MarshalVT()
@@ -93,7 +96,10 @@ func (u *upload) add(part *apiv1.OwnListPart, view *check.View, now int64) error
 		return rpcerror.From(err, problem.Invalid)
 	}
 	if advice, _ := adviceOf(u.list); advice != 0 {
-		markRenewals(part, advice, view, now)
+		if u.since == nil {
+			u.since = k.listedSince(u.list, advice, now)
+		}
+		markRenewals(part, u.since, now)
 	}
 	if err := u.store(part); err != nil {
 		return err
@@ -126,7 +132,7 @@ func (u *upload) store(part *apiv1.OwnListPart) error {
 
 func (k *Keeper) ImportOwnList(stream grpc.ClientStreamingServer[apiv1.OwnListPart, apiv1.OwnListsResponse]) error {
 	ctx, now, u := stream.Context(), k.Now().UnixMilli(), &upload{}
-	if err := loop.Receive(stream, func(part *apiv1.OwnListPart) error { return u.add(part, k.checker.Load(), now) }); err != nil {
+	if err := loop.Receive(stream, func(part *apiv1.OwnListPart) error { return u.add(part, k, now) }); err != nil {
 		return err
 	}
 	k.records.Refresh(ctx)

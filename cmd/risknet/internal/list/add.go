@@ -100,7 +100,7 @@ func runAdd(cmd *cobra.Command, o *importOptions, value string) error {
 		switch {
 		case o.request.DryRun:
 		case o.request.OnlyHere:
-			noteOwnEntries(cmd, c, o.request.Template.Kind, value, result.OwnList.Id)
+			noteOwnEntries(cmd, c, o.request.Template.Kind, value, result.OwnList.OwnList)
 		default:
 			printAddEffect(cmd, c, &o.request, result.Size)
 		}

@@ -114,7 +114,7 @@ func (o *liftOptions) run(cmd *cobra.Command, args []string) error {
 	}
 	return cli.WithAuthor(cmd, func(c *client.Client, signer *client.Author) error {
 		if request.Identifier != "" {
-			defer noteOwnEntries(cmd, c, request.Kind, request.Identifier, "")
+			defer noteOwnEntries(cmd, c, request.Kind, request.Identifier, nil)
 		}
 		plan, err := request.Plan(cmd.Context(), c)
 		if err != nil {

@@ -95,11 +95,13 @@ func (e *ownEntryJSON) print(w io.Writer) {
 	cli.Printf(w, "%s\n  %s\n", textform.OneLine(e.description), textform.OneLine(e.removal))
 }
 
-// noteOwnEntries names the entries that still cover an identifier after a change, apart from the given import.
-func noteOwnEntries(cmd *cobra.Command, c *client.Client, kind risk.Kind, value, exceptImport string) {
+// noteOwnEntries names the entries that still cover an identifier after a change, apart from the import that was
+// added, if any, and the allow exceptions that it wins over.
+func noteOwnEntries(cmd *cobra.Command, c *client.Client, kind risk.Kind, value string, added *apiv1.OwnList) {
 	entries, _ := findOwnEntries(cmd, c, kind, value) // the command reports its own errors
 	for _, e := range entries {
-		if e.Import == "" || e.Import != exceptImport {
+		hasYielded := e.Advice == risk.Allow.String() && usecase.IsBlock(added)
+		if !hasYielded && (e.Import == "" || e.Import != added.GetId()) {
 			e.print(cmd.ErrOrStderr())
 		}
 	}
