@@ -40,7 +40,7 @@ type OwnList struct {
 	Sync     bool     `protobuf:"varint,6,opt,name=sync,proto3" json:"sync,omitempty"`
 	Replaces []string `protobuf:"bytes,7,rep,name=replaces,proto3" json:"replaces,omitempty"`
 	AtMs     int64    `protobuf:"varint,8,opt,name=at_ms,json=atMs,proto3" json:"at_ms,omitempty"`
-	// Of its last entry.
+	// Of its last entry. In an import request, any value but zero lets its entries shorten earlier ones.
 	ExpiresAtMs int64 `protobuf:"varint,9,opt,name=expires_at_ms,json=expiresAtMs,proto3" json:"expires_at_ms,omitempty"`
 	// The name in the caller's certificate.
 	By            string `protobuf:"bytes,10,opt,name=by,proto3" json:"by,omitempty"`
