@@ -271,7 +271,7 @@ func (m *listModel) playFile(l *lister, random *rand.Rand) {
 	}
 	request := l.file(list, lines...)
 	request.Sync, request.Anyway, request.Input.Options.Format = file.isSync, true, client.FormatCSV
-	request.Input.Options.Columns = []client.Column{{Name: "note", Field: "note"}} // it holds no verdict
+	request.Input.Options.Columns = []client.Column{{Name: "note", Field: "note"}}    // it holds no verdict
 	request.Input.ModTime = time.Now().Add(time.Duration(l.files) * time.Millisecond) // after any extension
 	if file.isOld {
 		request.Input.ModTime = l.now.Add(-2 * time.Hour)
@@ -679,16 +679,19 @@ func TestAFutureDateOfRemovalKeepsARefusedEntryOfAnOwnList(t *testing.T) {
 	for _, step := range []struct {
 		isConfirmed bool
 		days        int
-		isHeldBack  bool // so the earlier import stays in force
+		isHeldBack  bool // so the entry keeps its earlier end
 	}{{false, 20, false}, {false, 20, false}, {false, 3, true}, {false, 3, true}, {true, 3, false}} {
 		request := l.sync("own.csv", "商户号,审核结果,移出日期", "0102/A,,", "0102/B,不通过,"+l.inDays(step.days))
 		request.IsAttended = step.isConfirmed
 		request.Here, request.OnlyHere = new(risk.Deny), true
 		result := l.apply(request)
-		lists, err := l.c.OwnLists(t.Context())
+		q := &client.Question{}
+		must(t, q.Set("payee.merchant", "0102/B"))
+		answer, err := l.c.Check(t.Context(), q)
 		must(t, err)
-		if (result.HeldBack != nil) != step.isHeldBack || (len(lists) > 1) != step.isHeldBack {
-			t.Fatalf("%+v: %d imports are in force, and the error is %v", step, len(lists), result.HeldBack)
+		left := time.UnixMilli(answer.Reasons[0].ExpiresAtMs).Sub(l.now)
+		if isLong := left > 10*24*time.Hour; (result.HeldBack != nil) != step.isHeldBack || isLong != (step.isHeldBack || step.days == 20) {
+			t.Fatalf("%+v: the entry ends in %v, and the error is %v", step, left, result.HeldBack)
 		}
 	}
 }
