@@ -136,6 +136,9 @@ func refuseYuanInOtherCurrency(columns []Column, row *Row, currency string) erro
 	return nil
 }
 
+// bracketedCurrency matches a title such as Amount (CNY), which gives the currency as the unit.
+var bracketedCurrency = regexp.MustCompile(`[(（](?:[A-Za-z]{3}|人民币)[)）]\s*$`)
+
 // For returns a, or else the unit that a table declares. The plain title "amount" gives no unit, which means whole fen.
 // Any other title without a unit is an error, because a wrong guess would be off by a factor of 100.
 func (a AmountUnit) For(rows *RowReader) (AmountUnit, error) {
@@ -149,6 +152,8 @@ func (a AmountUnit) For(rows *RowReader) (AmountUnit, error) {
 			return AmountsYuan, nil
 		case listfile.TitleSaysMinorUnits(c.Name):
 			a = AmountsFen
+		case bracketedCurrency.MatchString(c.Name) && len(listfile.FindCurrencies(c.Name)) == 1:
+			return AmountsYuan, nil
 		case !strings.EqualFold(strings.TrimPrefix(strings.TrimSpace(norm.NFKC.String(c.Name)), "payment."), "amount"):
 			return "", problem.Errorf("amount: the column %q does not say whether it is in yuan or in fen; %s", c.Name,
 				problem.Remedy("use --amounts yuan or --amounts fen", "choose the unit of the amounts in the form"))

@@ -210,6 +210,9 @@ func (run *checkRun) prepare(b *batch) {
 		if err == nil && len(q.subjects) == 0 && !q.NoSubjects {
 			err = errNoSubject
 		}
+		if p := q.Payment; err == nil && p.GetCurrency() == "" && (p.GetAmount() != 0 || p.GetAmountDecimal() != "") {
+			err = errNoCurrency
+		}
 		if err != nil {
 			b.answers[i].Error = err.Error()
 			continue
@@ -221,6 +224,9 @@ func (run *checkRun) prepare(b *batch) {
 	b.rows = nil
 	b.tokenise(run.keys.Load())
 }
+
+var errNoCurrency = problem.Errorf("currency: required with an amount; %s",
+	problem.Remedy("add a column of currencies, or pass --currency CNY to risknet check", "add a column of currencies"))
 
 func (run *checkRun) makeQuestion(row *Row) (Question, error) {
 	q := run.Template

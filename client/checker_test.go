@@ -200,7 +200,7 @@ func TestErrorsOfInvalidRowsKeepFileOrder(t *testing.T) {
 		"1.2.3.4,-15,,\n" + // 7
 		"1.2.3.4,,,,x\n" + // 8
 		"1.2.3.4,1,XXX,\n" + // 9
-		"5.6.7.8,1,,"
+		"5.6.7.8,1,CNY,"
 	got, err := checkText(t, dialNode(t, p, n.address, ""), text, client.RowOptions{Format: client.FormatCSV,
 		Columns: columns("a=ip", "m=amount", "cur=currency", "who=payee.device")})
 	if err != nil {
@@ -219,7 +219,7 @@ func TestErrorsOfInvalidRowsKeepFileOrder(t *testing.T) {
 
 func TestTwoColumnsMayMapToOneFieldUnlessTheyConflict(t *testing.T) {
 	p := newPKI(t)
-	got, err := checkText(t, dialNode(t, p, p.startNode(t, nil).address, ""), "d,credit,debit\nx,100,\nx,,200\nx,100,200\nx,100,100\n",
+	got, err := checkText(t, dialNode(t, p, p.startNode(t, nil).address, ""), "d,credit,debit,currency\nx,100,,CNY\nx,,200,CNY\nx,100,200,CNY\nx,100,100,CNY\n",
 		client.RowOptions{Format: client.FormatCSV, Columns: columns("d=device", "credit=amount", "debit=amount")})
 	if err != nil {
 		t.Fatal(err)
@@ -245,7 +245,7 @@ func TestRowWithoutPayeeIsNotAllowedByDefault(t *testing.T) {
 		false: {"2 allow", "3 allow", "4 allow", "5 payee: required; fill in", "6 deny", "7 subject: required; fill in", "8 limit", "10 device: contains a control"},
 		true:  {"2 allow", "3 allow", "4 allow", "5 allow", "6 deny", "7 allow", "8 limit", "10 device: contains a control"},
 	} {
-		got, err := runChecker(t, &client.Checker{Client: dialNode(t, p, n.address, ""), Template: client.Question{NoSubjects: noSubjects, Amounts: client.AmountsFen}}, text, o)
+		got, err := runChecker(t, &client.Checker{Client: dialNode(t, p, n.address, ""), Template: client.Question{NoSubjects: noSubjects, Amounts: client.AmountsFen, Payment: &apiv1.Payment{Currency: "CNY"}}}, text, o)
 		if err != nil || len(got) != len(want) {
 			t.Fatalf("got %q, %v", got, err)
 		}
@@ -316,5 +316,14 @@ func TestCheckerResendsBatchesRefusedByBusyNode(t *testing.T) {
 	requireAnswers(t, got, want)
 	if other.answered() > 0 {
 		t.Errorf("%d checks went to another node", other.answered())
+	}
+}
+
+func TestAnAmountWithoutCurrencyNamesTheFlag(t *testing.T) {
+	p := newPKI(t)
+	n := p.startNode(t, map[string]bool{tokenOf(t, risk.KindDevice, "bad"): true})
+	got, err := runChecker(t, &client.Checker{Client: dialNode(t, p, n.address, "")}, "device,交易金额(元)\nd1,12.50\n", client.RowOptions{Format: client.FormatCSV})
+	if err != nil || len(got) != 1 || !strings.Contains(got[0], "--currency") {
+		t.Errorf("got %q, %v", got, err)
 	}
 }

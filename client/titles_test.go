@@ -65,6 +65,21 @@ func TestAmountUnitIsReadFromColumnTitle(t *testing.T) {
 	}
 }
 
+func TestACurrencyInBracketsMeansMajorUnits(t *testing.T) {
+	for table, want := range map[string]client.AmountUnit{
+		"ip,Amount (CNY)": client.AmountsYuan, "ip,金额（人民币）": client.AmountsYuan, "ip,订单金额（元）": client.AmountsYuan,
+		"单位：分\nip,Amount (CNY)": client.AmountsFen, "ip,Amount (net)": "",
+	} {
+		rows, err := client.NewRowReader(strings.NewReader(table+"\n"), client.PaymentRowOptions(client.RowOptions{Format: client.FormatCSV}))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got, err := client.AmountUnit("").For(rows); got != want {
+			t.Errorf("%q: got %q, %v", table, got, err)
+		}
+	}
+}
+
 func TestRiskCodeIsParsedByName(t *testing.T) {
 	for name, want := range map[string]uint16{"套现": 2, "2": 2, "02": 2, "虚假申请": 1, "套现、套积分": 2} {
 		r := client.NewReport(0, time.Now())

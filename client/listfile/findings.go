@@ -125,6 +125,9 @@ func (r *RowReader) chooseFinding(row *Row, cellAt func(col int) string) bool {
 			return false
 		}
 	}
+	if f.finding.IsFraud() {
+		r.rejectClearedOutcome(row, cellAt)
+	}
 	return true
 }
 

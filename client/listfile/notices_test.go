@@ -21,13 +21,13 @@ func openBlacklist(t *testing.T, text string, o RowOptions) (r *RowReader, rows 
 
 func TestATitleDecidesWhetherAColumnCouldHoldAVerdict(t *testing.T) {
 	for couldHold, titles := range map[bool]string{
-		true:  "审核结果 申请状态 备注 remark 解除原因 处置 是否同意 是否本人 verdict X1",
+		true:  "审核结果 申请状态 备注 remark 解除原因 处置 是否同意 是否本人 verdict X1 驳回日期 rejected_on",
 		false: "商户名称 序号 审核人 审核日期 决定书编号 所属分公司 涉案金额 merchant_name approved_by decision_date letter_no",
 	} {
 		for title := range strings.FieldsSeq(titles) {
 			for _, text := range []string{
-				"merchant,delisted," + title + "\n0102/A,2026-01-05,\n",
-				`{"merchant":"0102/A","delisted":"2026-01-05","` + title + `":""}` + "\n",
+				"merchant,delisted," + title + "\n0102/A,2026-01-05,7\n",
+				`{"merchant":"0102/A","delisted":"2026-01-05","` + title + `":"7"}` + "\n",
 			} {
 				for _, isLift := range []bool{false, true} {
 					r, rows := openBlacklist(t, text, RowOptions{OnlyRemoved: isLift})
@@ -67,6 +67,21 @@ func TestDoubtsAboutRows(t *testing.T) {
 		{"状态|有效|已冻结|核实无风险|待复核|已注销|", "", "--LL-"},
 		{"状态|待复核|已注销", "待复核=state:listed 已注销=state:removed", "-"},
 		{"核查结果|属实|正常", "", "-L"},
+		{"状态|冻结|正常", "", "-L"},
+		{"状态|冻结|正常", "正常=state:listed", "--"},
+		{"状态,是否解除|正常,是", "", ""},
+		{"处理状态|已拉黑|已解除|待定", "", "-L"},
+		{"处置结果|已冻结|已终止|核实无风险", "", "-L"},
+		{"账户状态|冻结|正常|已解冻", "", "-L"},
+		{"Case Status|Confirmed|Cleared", "", "-"},
+		{"经营状态,Billing State|正常,CA|已注销,NY|已解除,NY", "", "--L"},
+		{"状态,备注|有效,已解除合作|有效,已解除|有效,9月3日：核实无风险。|已解除,已解除", "", "-LL"},
+		{"备注,X1|已解除,Cleared", "备注=note X1=-", "-"},
+		{"解冻日期|PAST", "", "N"},
+		{"Unblocked On|PAST", "", "N"},
+		{"实际解冻时间,解除合作日期|PAST,|,PAST|0,", "", "L--"},
+		{"解除日期,审批通过日期|PAST,PAST|,", "", "--"},
+		{"解除日期,审批通过日期|PAST,|,", "", "R-"},
 		{"是否冻结|是|否", "", "--"},
 		{"状态,解除日期|已解除,PAST|有效,PAST|,PAST|驳回,PAST|有效,SOON|误报,SOON|有效,", "", "-RRL-N-"},
 		{"是否解除,解除日期|是,PAST|否,PAST|否,SOON|否,", "", "-RR-"},
@@ -97,6 +112,44 @@ func TestDoubtsAboutRows(t *testing.T) {
 		if got != test.want {
 			t.Errorf("%s with %q: got %s, want %s", test.table, test.mappings, got, test.want)
 		}
+	}
+}
+
+func TestANoticeWithOpenOrRefusedRemovalsLiftsNothing(t *testing.T) {
+	for text, want := range map[string]bool{
+		"商户号,审批通过日期\n0102/A,2026/1/5\n0102/B,\n":          false,
+		"商户号,审批通过日期\n0102/A,2026/1/5\n":                   true,
+		"以下商户申诉未通过，维持黑名单,\n商户号,商户名称\n0102/A,乙公司\n":        false,
+		"以下商户申诉通过，移出黑名单,\n商户号,商户名称\n0102/A,乙公司\n":         true,
+		"Appeals rejected,\nmerchant,name\n0102/A,Acme\n": false,
+		"商户号,商户名称\n0102/A,乙公司\n以下暂不解除,\n0102/B,丙公司\n":     false,
+	} {
+		r, err := NewRowReader(strings.NewReader(text), RowOptions{Format: FormatCSV, Fields: blacklistFields, OnlyRemoved: true})
+		for err == nil {
+			_, err = r.Next()
+		}
+		if isLifted := isEOF(err) && r.RefuseVerdictColumns() == nil; isLifted != want {
+			t.Errorf("%q: lifted is %v: %v", text, isLifted, err)
+		}
+	}
+}
+
+func TestAClearedPaymentIsNoFraud(t *testing.T) {
+	o := RowOptions{Format: FormatCSV, Fields: []string{"transaction_id", "decision_id", "result"}, Finding: "confirmed_fraud"}
+	const file = "订单号,状态\nQ3,欺诈\nQ5,排除嫌疑\nQ6,核实无风险\n"
+	if got := strings.Join(describeRows(file, o), "|"); got != "Q3|rejected|rejected" {
+		t.Errorf("got %s", got)
+	}
+	if got := strings.Join(describeRows(file, o, "状态=-"), "|"); got != "Q3|Q5|Q6" {
+		t.Errorf("without the column: got %s", got)
+	}
+}
+
+func TestARowOfCountAndSumIsNoPayment(t *testing.T) {
+	o := RowOptions{Format: FormatCSV, Repeat: true, Fields: []string{"transaction_id", "payer.phone", "amount"}}
+	const file = "订单号,付款人手机号,订单金额（元）\nQ5,13922220001,10\n2 items,13922220002,10\n共1笔,,10\n合计,共1笔,10\n"
+	if got := strings.Join(describeRows(file, o), "|"); got != "Q5 13922220001 10|2 items 13922220002 10" {
+		t.Errorf("got %s", got)
 	}
 }
 

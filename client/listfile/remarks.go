@@ -54,7 +54,19 @@ func isNumber(cell string) bool { return numberPattern.MatchString(cell) }
 
 // isSumRow reports whether a row is a word such as "total" followed only by numbers.
 func isSumRow(filledCells []string) bool {
-	return sumWord.MatchString(filledCells[0]) && allCells(filledCells[1:], isNumber)
+	return sumWord.MatchString(filledCells[0]) && allCells(filledCells[1:], isNumberOrCount)
+}
+
+func isNumberOrCount(cell string) bool { return isNumber(cell) || rowCount.MatchString(cell) }
+
+// isCountRow reports whether a row is a count such as 共3笔 followed only by sums. A row with an identifier is not.
+func (f *tableLayout) isCountRow(fields []string) bool {
+	hasIdentifier := func(col int) bool { return col > 0 && col < len(fields) && fields[col] != "" }
+	if len(fields) == 0 || len(f.identifierIndexes) == 0 || slices.ContainsFunc(f.identifierIndexes, hasIdentifier) || isNumberOrID(fields[0]) {
+		return false
+	}
+	isSum := func(cell string) bool { return cell == "" || isNumber(normaliseRemark(cell)) }
+	return rowCount.MatchString(normaliseRemark(fields[0])) && allCells(fields[1:], isSum)
 }
 
 // isRemarkRow reports whether a row is a remark: either the first cell is a label such as "Note:",
@@ -211,6 +223,9 @@ func (r *RowReader) nextRow() (record, error) {
 				return rec, err
 			}
 		}
+		if r.onlyRemoved && countFilled(rec.fields) == 1 {
+			r.watchCaptions(rec.text)
+		}
 		kind := r.layout.classify(&rec)
 		// A remark such as "amounts in yuan" declares the unit of the amounts.
 		if isRemark, err := r.checkAmountUnitRemark(&rec); err != nil {
@@ -261,6 +276,9 @@ func (r *RowReader) countSkipped(reason string) {
 }
 
 func (f *tableLayout) classify(rec *record) rowKind {
+	if f.isCountRow(rec.fields) {
+		return remarkRow
+	}
 	if f.otherTableLine == 0 && !f.isAfterTotalsHeader && f.isClearlyData(rec.fields) {
 		return dataRow
 	}

@@ -2,6 +2,7 @@ package listfile
 
 import (
 	"bufio"
+	"cmp"
 	"io"
 	"slices"
 	"strings"
@@ -145,6 +146,7 @@ func (r *RowReader) openOtherSheets(o RowOptions) error {
 				problem.Remedy("read each sheet separately with --sheet NAME", "read each sheet separately by naming it under “Worksheet”"))
 		}
 		rows.skipCounts = r.skipCounts
+		r.removals.captionErr = cmp.Or(r.removals.captionErr, rows.removals.captionErr)
 		rows.removals = r.removals
 		r.laterSheets = append(r.laterSheets, sheet)
 		r.OtherSheets = slices.DeleteFunc(r.OtherSheets, func(other string) bool { return other == name })

@@ -99,8 +99,9 @@ var fieldsByTitle = func() map[string]string {
 // dateFieldsByEvent maps an event such as "deleted" to the field for its date. A column title
 // consists of the event and a suffix from dateTitleSuffixes, as in deleted_at.
 var dateFieldsByEvent = indexFieldsByTitle(map[string]string{
-	"delisted": "解除 移出 移除 撤销 撤出 撤回 删除 剔除 解除名单 移出名单 移除名单 撤出名单 出名单 delisting removed removal lifted revoked deleted",
-	"expires":  "到期 失效 过期 有效期截止 expired",
+	"delisted": "解除 移出 移除 撤销 撤出 撤回 删除 剔除 解除名单 移出名单 移除名单 撤出名单 出名单 移出黑名单 解除黑名单 解冻 解封 解禁 解控 解除冻结 解除管控 解除限制 " +
+		"unblocked unblock unblocking unfrozen unfreeze unbanned unlisted delisting removed removal lifted revoked deleted",
+	"expires": "到期 失效 过期 有效期截止 expired",
 })
 
 var dateTitleSuffixes = []string{"日期", "时间", "_on", "_at", "_date", "_time"}

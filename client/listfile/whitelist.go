@@ -89,6 +89,7 @@ func mayBeWhiteList(line string) bool {
 // refuseWhiteListLine returns an error if a line of a plain list or JSON file marks itself or the
 // lines below it as a white list.
 func (r *RowReader) refuseWhiteListLine(lineNumber int, text string) error {
+	r.watchCaptions(text)
 	if err := r.refuseAllowedObject(lineNumber, text); err != nil {
 		return err
 	}
@@ -147,6 +148,7 @@ func (r *RowReader) ValidateRest() error {
 // captions above the table.
 func (r *RowReader) refuseWhiteList(line int, captions ...string) error {
 	if !r.isBlacklist || r.onlyRemoved && line <= 1 { // a later caption may apply to only some rows
+		r.watchCaptions(captions...)
 		return nil
 	}
 	for _, text := range captions {
