@@ -149,7 +149,7 @@ func TestDashboardQueriesHaveData(t *testing.T) {
 	installed.Require(t, "prometheus", "promtool")
 	n := start(t, 3, 3)
 	p := n.startPrometheus()
-	n.report("member-1", "n2", risk.KindIP, "203.0.113.7")
+	n.report("hub", "n1", risk.KindIP, "203.0.113.7") // of the other nodes, the hub sees only their health
 	p.awaitSeries(`risknet_ready == 1`, 3)
 	n.sendSampleChecks()
 	p.awaitSeries(`risknet_check_errors_total{field="payment.currency"}`, 1)
