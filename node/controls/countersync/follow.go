@@ -237,6 +237,7 @@ func (f *follower) follow(ctx context.Context) error {
 		f.feed, f.position = resp.Feed, resp.Position
 		f.noteFollowed(false)
 		f.setAwaited(f.sibling, false)
+		f.updateOwed() // at once, or a restart would wait for a copy that the node has
 	}
 	return err
 }
