@@ -39,6 +39,9 @@ func (h *Handlers) addState(pc *web.Page, page *paymentView, decision *apiv1.Dec
 		page.Events = append(page.Events, web.TimelineEvent{Tone: "good", Text: verified})
 		page.State = cmp.Or(page.State, &web.Verdict{Badge: pc.Translate("{payment}verified"), Tone: "good", Text: verified})
 	}
+	if page.State != nil {
+		page.State.Label = pc.Translate("Current state")
+	}
 	page.CanVerify = page.Answer.CanRecordIdentityCheck() && !isVerified && !p.IsFraud() && p.Authorization() != outcome.Approved
 	page.CanRelease = page.CanRelease && !p.IsFraud()
 	if now == nil || page.State == nil {

@@ -42,6 +42,7 @@ type Bar struct {
 
 // Verdict is a page's one-sentence conclusion.
 type Verdict struct {
+	Label       string // for screen readers, if a page has a second verdict
 	Advice      string // recommended action, such as "deny"; empty if Badge is set
 	Badge       string
 	Tone        string // colour of the badge: good, info, warn or bad
