@@ -44,6 +44,8 @@ func (n *Node) newChecks() *serving.Service {
 		Prefetch:   n.rules.brake.PrefetchPayer,
 		Payments:   n.features.paymentCounts,
 
+		IsCatchingUp: &n.isCatchingUp,
+
 		Decisions: n.features.answers.Recorder, ResponseCodes: serving.NewResponseCodes(&n.cfg.ResponseCodes),
 	})
 }
@@ -124,8 +126,9 @@ func belongsToHabit(last *apiv1.Decision, finding string) bool {
 // paid_amount_today, and puts it back if it is approved after all. An approval is final.
 func newAuthorizationRecorder(checker *check.Checker) func(*apiv1.Decision, string, payment.Counted) {
 	isApproval := func(o *apiv1.PaymentOutcome) bool { return outcome.Parse(o.Result) == outcome.Approved }
+	q := new(check.Query) // an archive makes one call at a time
 	return func(d *apiv1.Decision, result string, before payment.Counted) {
-		q, advice := queryOfAnswer(d)
+		advice := readQuery(q, d)
 		switch q.Before = before; {
 		case result == "declined":
 			checker.Correct(q, advice, check.Declined)
@@ -156,17 +159,22 @@ func correctCounters(checker *check.Checker, d *apiv1.Decision, correction check
 
 // queryOfAnswer returns the check of a stored answer, and the advice with which it was counted.
 func queryOfAnswer(d *apiv1.Decision) (*check.Query, risk.Advice) {
-	c := stored.CheckOf(d, d)
-	q := &check.Query{Institution: d.Institution, Now: time.UnixMilli(d.AtMs), DecisionID: d.Id}
+	q := new(check.Query)
+	return q, readQuery(q, d)
+}
+
+// readQuery is like queryOfAnswer, but overwrites q and reuses the memory of its subjects.
+func readQuery(q *check.Query, d *apiv1.Decision) risk.Advice {
+	c := stored.WithoutParties(d, d)
+	*q = check.Query{Institution: d.Institution, Now: time.UnixMilli(d.AtMs), DecisionID: d.Id, Subjects: q.Subjects}
 	q.IsPast = c.IsPast && c.TransactionID == "" // such a row is in no counter
 	q.Payment, q.OwnFacts = trials.ReadPayment(d.Payment), trials.AppendOwnFacts(nil, d)
 	q.Payment.Currency, q.Payment.Phase = c.Currency, c.Phase
-	advice := c.Advice
+	q.Subjects, _ = trials.AppendSubjects(q.Subjects[:0], d)
 	if c.IsRefused() {
-		advice = risk.Deny // it was counted as not paid
+		return risk.Deny // it was counted as not paid
 	}
-	q.Subjects, _ = trials.AppendSubjects(make([]check.Subject, 0, len(d.Subjects)), d)
-	return q, advice
+	return c.Advice
 }
 
 // stopReason reports whether an answer stopped its payment because of the amount or a listing.

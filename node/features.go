@@ -87,7 +87,7 @@ type features struct {
 func (n *Node) newEnv() *env.Env {
 	return &env.Env{Config: &n.cfg, ID: n.id, Identity: n.creds.Identity, Log: n.log, Now: n.now, Closing: n.closing, Caller: callerOf,
 		OwnData: &owndata.Registry{}, DownSiblings: &owndata.NodeSet{}, Pacer: n.pacer,
-		Nodes: func() ([]*risk.NodeRecord, error) { return n.store.Nodes() },
+		Nodes: n.newNodeReader(),
 		Dial: func(record *risk.NodeRecord) (grpc.ClientConnInterface, error) {
 			return n.peers.dial(addressOf(record))
 		},

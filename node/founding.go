@@ -11,13 +11,14 @@ import (
 	"sync/atomic"
 	"time"
 
+	"log/slog"
+
 	"github.com/risknet/risknet/consensus"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/problem/alarmkind"
 	"github.com/risknet/risknet/internal/sys/durable"
 	"github.com/risknet/risknet/node/base/env"
 	"github.com/risknet/risknet/risk"
-	"log/slog"
 )
 
 // FormatFounding encodes the commands that create a network as a founding file. Each command is

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -52,7 +53,7 @@ func (marks *pendingMarks) removeUpTo(index uint64) (at time.Time, ok bool) {
 
 // trackFreshness keeps the view's age up to date until ctx is done.
 func (n *Node) trackFreshness(ctx context.Context) error {
-	n.replication.followLeader(ctx, func(at time.Time, hasCaughtUp bool) {
+	n.replication.followLeader(ctx, &n.isCatchingUp, func(at time.Time, hasCaughtUp bool) {
 		if hasCaughtUp {
 			n.replication.rejectedStamp.Store(0)
 		}
@@ -84,9 +85,9 @@ func (n *Node) trackFreshness(ctx context.Context) error {
 type freshnessCallback func(at time.Time, hasCaughtUp bool)
 
 // followLeader polls the leader for marks until ctx is done. It calls onFresh whenever the view reaches a mark.
-func (r *replication) followLeader(ctx context.Context, onFresh freshnessCallback) {
+func (r *replication) followLeader(ctx context.Context, isCatchingUp *atomic.Bool, onFresh freshnessCallback) {
 	poller := &leaderPoller{requestInterval: r.cfg.Stale.AskEvery, now: r.now, fetch: r.fetchCommitMark,
-		viewIndex: r.viewIndex, raftIndex: r.raft.Applied, onFresh: onFresh}
+		viewIndex: r.viewIndex, raftIndex: r.raft.Applied, onFresh: onFresh, isCatchingUp: isCatchingUp}
 	poller.run(ctx)
 }
 
@@ -110,6 +111,8 @@ const (
 	markPollInterval = 10 * time.Millisecond
 	// maxOpenRequests limits the requests that wait for the leader's response at one time.
 	maxOpenRequests = 8
+	// minLagToYield is the lag from which checks leave CPU time for applying entries. Pausing imports comes first.
+	minLagToYield = 2 * time.Second
 )
 
 // leaderPoller asks the leader for its commit index at a fixed rate. Each response is a mark. The
@@ -125,6 +128,7 @@ type leaderPoller struct {
 	viewIndex       func() uint64 // the last log entry in the view
 	raftIndex       func() uint64 // also counts raft's internal entries, which never enter the view
 	onFresh         freshnessCallback
+	isCatchingUp    *atomic.Bool // set while the view lacks a mark for longer than minLagToYield
 
 	pending pendingMarks
 	sent    uint64 // number of requests so far
@@ -168,6 +172,7 @@ func (p *leaderPoller) run(ctx context.Context) {
 			return
 		}
 		p.reportReached(polls%10 == 0) // raftIndex is expensive: it reads a log entry
+		p.isCatchingUp.Store(p.pending.lag(p.now()) > minLagToYield)
 		if p.sentLag >= minLagToPause && p.lag(p.now()) < minLagToPause/2 {
 			p.startRequest(ctx, &requests, responses) // the leader can end its pause now
 		}

@@ -29,7 +29,7 @@ func (l *polledLeader) pollFor(t *testing.T, duration time.Duration) {
 		ctx, cancel := context.WithTimeout(t.Context(), duration)
 		defer cancel()
 		position := func() uint64 { return 7 }
-		poller := &leaderPoller{requestInterval: 250 * time.Millisecond, now: time.Now, fetch: l.fetch, viewIndex: position, raftIndex: position, onFresh: l.recordFresh}
+		poller := &leaderPoller{requestInterval: 250 * time.Millisecond, now: time.Now, fetch: l.fetch, viewIndex: position, raftIndex: position, onFresh: l.recordFresh, isCatchingUp: new(atomic.Bool)}
 		poller.run(ctx)
 	})
 }
@@ -116,7 +116,7 @@ func TestLeaderHearsAtOnceThatTheNodeHasCaughtUp(t *testing.T) {
 		start := time.Now()
 		position := func() uint64 { return uint64(time.Since(start) / (300 * time.Millisecond)) }
 		leader := &polledLeader{respond: func(int64) (time.Duration, uint64, bool) { return time.Millisecond, 1, true }}
-		poller := &leaderPoller{requestInterval: 250 * time.Millisecond, now: time.Now, fetch: leader.fetch, viewIndex: position, raftIndex: position, onFresh: leader.recordFresh}
+		poller := &leaderPoller{requestInterval: 250 * time.Millisecond, now: time.Now, fetch: leader.fetch, viewIndex: position, raftIndex: position, onFresh: leader.recordFresh, isCatchingUp: new(atomic.Bool)}
 		poller.run(ctx)
 		if requests, lag := leader.requests.Load(), leader.lastLag.Load(); requests != 3 || lag != 0 {
 			t.Errorf("got %d requests, the last with a lag of %v; want 3, and no lag", requests, time.Duration(lag))

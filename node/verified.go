@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/risknet/risknet/api/stored"
@@ -82,26 +83,37 @@ func (v verifiedPayments) findLastCheck(ctx context.Context, p *verification.Pay
 // endIdentityChecks passes new approvals and frauds to the identity checks.
 func (f *features) endIdentityChecks(ctx context.Context, approved, frauds []*apiv1.Decision) {
 	isDevice := func(s *apiv1.Subject) bool { return s.Kind == risk.KindDevice.String() }
+	reader := outcomeReaders.Get().(*outcomeReader)
+	defer outcomeReaders.Put(reader)
 	var outcomes []verification.Outcome
+	records := f.identityChecks.Records()
 	for _, d := range approved {
-		if slices.ContainsFunc(d.Subjects, isDevice) || neededVerification(d) {
-			outcomes = append(outcomes, verificationOutcome(d, false))
+		if neededVerification(d) || slices.ContainsFunc(d.Subjects, isDevice) && records.HasEffect(reader.read(d, false)) {
+			outcomes = append(outcomes, new(outcomeReader).read(d, false))
 		}
 	}
 	for _, d := range frauds {
-		outcomes = append(outcomes, verificationOutcome(d, true))
+		outcomes = append(outcomes, new(outcomeReader).read(d, true))
 	}
-	if len(outcomes) > 0 {
-		f.identityChecks.ApplyOutcomes(ctx, outcomes)
-	}
+	f.identityChecks.ApplyOutcomes(ctx, outcomes)
 }
 
-func verificationOutcome(d *apiv1.Decision, isFraud bool) verification.Outcome {
-	q, _ := queryOfAnswer(d)
-	p := verification.Payment{Institution: d.Institution, TransactionID: q.Payment.TransactionID, Currency: strings.ToUpper(q.Payment.Currency)}
+// outcomeReader converts decisions. Each result is valid until the next call.
+type outcomeReader struct {
+	query    check.Query
+	subjects []verification.Subject
+}
+
+var outcomeReaders = sync.Pool{New: func() any { return new(outcomeReader) }}
+
+func (r *outcomeReader) read(d *apiv1.Decision, isFraud bool) verification.Outcome {
+	q := &r.query
+	readQuery(q, d)
+	r.subjects = r.subjects[:0]
 	for _, s := range q.Subjects {
-		p.Subjects = append(p.Subjects, verification.Subject(s))
+		r.subjects = append(r.subjects, verification.Subject(s))
 	}
+	p := verification.Payment{Institution: d.Institution, TransactionID: q.Payment.TransactionID, Currency: strings.ToUpper(q.Payment.Currency), Subjects: r.subjects}
 	return verification.Outcome{Payment: p, IsFraud: isFraud, CheckedAt: d.AtMs, NeededVerification: neededVerification(d)}
 }
 

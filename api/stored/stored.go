@@ -51,9 +51,16 @@ func Decisions(lists ...[]*Check) (decisions []*apiv1.Decision) {
 func checksOf(decisions []*apiv1.Decision) []*Check {
 	checks := make([]*Check, 0, len(decisions))
 	for _, d := range decisions {
-		if !d.LookUp {
-			checks = append(checks, CheckOf(d, d))
+		if d.LookUp {
+			continue
 		}
+		c := WithoutParties(d, d)
+		if last := len(checks) - 1; last >= 0 && slices.Equal(d.Subjects, checks[last].Source.Subjects) {
+			c.Parties = checks[last].Parties
+		} else {
+			c.Parties = PartiesOf(d.Subjects)
+		}
+		checks = append(checks, &c)
 	}
 	// The ids give the order within a millisecond.
 	slices.SortStableFunc(checks, func(a, b *Check) int { return strings.Compare(a.Source.Id, b.Source.Id) })
@@ -69,15 +76,21 @@ func CheckOf[S any](d *apiv1.Decision, source S) *payment.Check[S] {
 
 // ReadCheck is like [CheckOf], but overwrites c and reuses the memory of its parties.
 func ReadCheck[S any](c *payment.Check[S], d *apiv1.Decision, source S) {
+	parties := appendParties(c.Parties[:0], d.Subjects)
+	*c = WithoutParties(d, source)
+	c.Parties = parties
+}
+
+// WithoutParties is like [CheckOf], for a caller that compares no parties.
+func WithoutParties[S any](d *apiv1.Decision, source S) payment.Check[S] {
 	p := d.Payment
-	*c = payment.Check[S]{
+	c := payment.Check[S]{
 		Source:        source,
 		TransactionID: TransactionID(d),
 		Currency:      payment.CurrencyCode(p.GetCurrency()),
 		Amount:        p.GetAmount(),
 		AtMs:          d.AtMs,
 		TimeMs:        p.GetTimeMs(),
-		Parties:       appendParties(c.Parties[:0], d.Subjects),
 		Phase:         parse(p.GetPhase(), risk.ParsePhase),
 		IsPast:        IsPast(d),
 		IsRefund:      p.GetRefund(),
@@ -99,6 +112,7 @@ func ReadCheck[S any](c *payment.Check[S], d *apiv1.Decision, source S) {
 	for _, o := range d.Outcomes {
 		c.Outcomes = append(c.Outcomes, OutcomeOf(o))
 	}
+	return c
 }
 
 // noPurpose is stored for a check that names no purpose.

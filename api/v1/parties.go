@@ -104,7 +104,7 @@ func sameTokens(a, b []*AskedToken) (same, comparable bool) {
 
 func sameSubjects(a, b []*Subject) bool {
 	return slices.EqualFunc(a, b, func(a, b *Subject) bool {
-		return a.Kind == b.Kind && a.Role == b.Role && slices.EqualFunc(a.Tokens, b.Tokens, func(a, b *AskedToken) bool {
+		return a == b || a.Kind == b.Kind && a.Role == b.Role && slices.EqualFunc(a.Tokens, b.Tokens, func(a, b *AskedToken) bool {
 			return a.Epoch == b.Epoch && a.Kind == b.Kind && bytes.Equal(a.Token, b.Token)
 		})
 	})

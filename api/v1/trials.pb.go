@@ -744,6 +744,10 @@ type TrialResult struct {
 	Unknown *Count `protobuf:"bytes,9,opt,name=unknown,proto3" json:"unknown,omitempty"`
 	// Only of an own set: payments that are in no count, because a fact that a rule reads was not declared then.
 	BeforeFacts uint64 `protobuf:"varint,10,opt,name=before_facts,json=beforeFacts,proto3" json:"before_facts,omitempty"`
+	// Always empty: a rule waits until its counters are filled.
+	//
+	// Deprecated: Marked as deprecated in risknet/v1/trials.proto.
+	ColdStarts []*ColdStart `protobuf:"bytes,11,rep,name=cold_starts,json=coldStarts,proto3" json:"cold_starts,omitempty"`
 	// Never of other institutions: the memory that each declared counter will need at one node.
 	Counters []*CounterEstimate `protobuf:"bytes,12,rep,name=counters,proto3" json:"counters,omitempty"`
 	// The memory that a node has for these counters, beside those of its other rule set.
@@ -852,6 +856,14 @@ func (x *TrialResult) GetBeforeFacts() uint64 {
 	return 0
 }
 
+// Deprecated: Marked as deprecated in risknet/v1/trials.proto.
+func (x *TrialResult) GetColdStarts() []*ColdStart {
+	if x != nil {
+		return x.ColdStarts
+	}
+	return nil
+}
+
 func (x *TrialResult) GetCounters() []*CounterEstimate {
 	if x != nil {
 		return x.Counters
@@ -866,6 +878,75 @@ func (x *TrialResult) GetCounterRoom() int64 {
 	return 0
 }
 
+// Deprecated: Marked as deprecated in risknet/v1/trials.proto.
+type ColdStart struct {
+	state            protoimpl.MessageState `protogen:"open.v1"`
+	Rule             string                 `protobuf:"bytes,1,opt,name=rule,proto3" json:"rule,omitempty"`
+	Counters         []string               `protobuf:"bytes,2,rep,name=counters,proto3" json:"counters,omitempty"`
+	Payments         uint64                 `protobuf:"varint,3,opt,name=payments,proto3" json:"payments,omitempty"`
+	WithFullCounters *Count                 `protobuf:"bytes,4,opt,name=with_full_counters,json=withFullCounters,proto3" json:"with_full_counters,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
+}
+
+func (x *ColdStart) Reset() {
+	*x = ColdStart{}
+	mi := &file_risknet_v1_trials_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ColdStart) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ColdStart) ProtoMessage() {}
+
+func (x *ColdStart) ProtoReflect() protoreflect.Message {
+	mi := &file_risknet_v1_trials_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ColdStart.ProtoReflect.Descriptor instead.
+func (*ColdStart) Descriptor() ([]byte, []int) {
+	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *ColdStart) GetRule() string {
+	if x != nil {
+		return x.Rule
+	}
+	return ""
+}
+
+func (x *ColdStart) GetCounters() []string {
+	if x != nil {
+		return x.Counters
+	}
+	return nil
+}
+
+func (x *ColdStart) GetPayments() uint64 {
+	if x != nil {
+		return x.Payments
+	}
+	return 0
+}
+
+func (x *ColdStart) GetWithFullCounters() *Count {
+	if x != nil {
+		return x.WithFullCounters
+	}
+	return nil
+}
+
 type CounterEstimate struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
@@ -876,7 +957,7 @@ type CounterEstimate struct {
 
 func (x *CounterEstimate) Reset() {
 	*x = CounterEstimate{}
-	mi := &file_risknet_v1_trials_proto_msgTypes[8]
+	mi := &file_risknet_v1_trials_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -888,7 +969,7 @@ func (x *CounterEstimate) String() string {
 func (*CounterEstimate) ProtoMessage() {}
 
 func (x *CounterEstimate) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_trials_proto_msgTypes[8]
+	mi := &file_risknet_v1_trials_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -901,7 +982,7 @@ func (x *CounterEstimate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CounterEstimate.ProtoReflect.Descriptor instead.
 func (*CounterEstimate) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{8}
+	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *CounterEstimate) GetName() string {
@@ -936,7 +1017,7 @@ type TrialExample struct {
 
 func (x *TrialExample) Reset() {
 	*x = TrialExample{}
-	mi := &file_risknet_v1_trials_proto_msgTypes[9]
+	mi := &file_risknet_v1_trials_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -948,7 +1029,7 @@ func (x *TrialExample) String() string {
 func (*TrialExample) ProtoMessage() {}
 
 func (x *TrialExample) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_trials_proto_msgTypes[9]
+	mi := &file_risknet_v1_trials_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -961,7 +1042,7 @@ func (x *TrialExample) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrialExample.ProtoReflect.Descriptor instead.
 func (*TrialExample) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{9}
+	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *TrialExample) GetDecisionId() string {
@@ -1032,7 +1113,7 @@ type HitsResult struct {
 
 func (x *HitsResult) Reset() {
 	*x = HitsResult{}
-	mi := &file_risknet_v1_trials_proto_msgTypes[10]
+	mi := &file_risknet_v1_trials_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1044,7 +1125,7 @@ func (x *HitsResult) String() string {
 func (*HitsResult) ProtoMessage() {}
 
 func (x *HitsResult) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_trials_proto_msgTypes[10]
+	mi := &file_risknet_v1_trials_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1057,7 +1138,7 @@ func (x *HitsResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HitsResult.ProtoReflect.Descriptor instead.
 func (*HitsResult) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{10}
+	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *HitsResult) GetReach() *Reach {
@@ -1099,7 +1180,7 @@ type RuleHits struct {
 
 func (x *RuleHits) Reset() {
 	*x = RuleHits{}
-	mi := &file_risknet_v1_trials_proto_msgTypes[11]
+	mi := &file_risknet_v1_trials_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1111,7 +1192,7 @@ func (x *RuleHits) String() string {
 func (*RuleHits) ProtoMessage() {}
 
 func (x *RuleHits) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_trials_proto_msgTypes[11]
+	mi := &file_risknet_v1_trials_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1124,7 +1205,7 @@ func (x *RuleHits) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RuleHits.ProtoReflect.Descriptor instead.
 func (*RuleHits) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{11}
+	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *RuleHits) GetRule() string {
@@ -1177,7 +1258,7 @@ type HubQuestion struct {
 
 func (x *HubQuestion) Reset() {
 	*x = HubQuestion{}
-	mi := &file_risknet_v1_trials_proto_msgTypes[12]
+	mi := &file_risknet_v1_trials_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1189,7 +1270,7 @@ func (x *HubQuestion) String() string {
 func (*HubQuestion) ProtoMessage() {}
 
 func (x *HubQuestion) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_trials_proto_msgTypes[12]
+	mi := &file_risknet_v1_trials_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1202,7 +1283,7 @@ func (x *HubQuestion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HubQuestion.ProtoReflect.Descriptor instead.
 func (*HubQuestion) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{12}
+	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *HubQuestion) GetCall() []byte {
@@ -1242,7 +1323,7 @@ type HubCall struct {
 
 func (x *HubCall) Reset() {
 	*x = HubCall{}
-	mi := &file_risknet_v1_trials_proto_msgTypes[13]
+	mi := &file_risknet_v1_trials_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1254,7 +1335,7 @@ func (x *HubCall) String() string {
 func (*HubCall) ProtoMessage() {}
 
 func (x *HubCall) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_trials_proto_msgTypes[13]
+	mi := &file_risknet_v1_trials_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1267,7 +1348,7 @@ func (x *HubCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HubCall.ProtoReflect.Descriptor instead.
 func (*HubCall) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{13}
+	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *HubCall) GetNetworkId() []byte {
@@ -1318,7 +1399,7 @@ type MembersAnswer struct {
 
 func (x *MembersAnswer) Reset() {
 	*x = MembersAnswer{}
-	mi := &file_risknet_v1_trials_proto_msgTypes[14]
+	mi := &file_risknet_v1_trials_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1330,7 +1411,7 @@ func (x *MembersAnswer) String() string {
 func (*MembersAnswer) ProtoMessage() {}
 
 func (x *MembersAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_trials_proto_msgTypes[14]
+	mi := &file_risknet_v1_trials_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1343,7 +1424,7 @@ func (x *MembersAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MembersAnswer.ProtoReflect.Descriptor instead.
 func (*MembersAnswer) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{14}
+	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *MembersAnswer) GetTrial() *TrialResult {
@@ -1379,7 +1460,7 @@ type ListQuestionsRequest struct {
 
 func (x *ListQuestionsRequest) Reset() {
 	*x = ListQuestionsRequest{}
-	mi := &file_risknet_v1_trials_proto_msgTypes[15]
+	mi := &file_risknet_v1_trials_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1391,7 +1472,7 @@ func (x *ListQuestionsRequest) String() string {
 func (*ListQuestionsRequest) ProtoMessage() {}
 
 func (x *ListQuestionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_trials_proto_msgTypes[15]
+	mi := &file_risknet_v1_trials_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1404,7 +1485,7 @@ func (x *ListQuestionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListQuestionsRequest.ProtoReflect.Descriptor instead.
 func (*ListQuestionsRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{15}
+	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ListQuestionsRequest) GetLimit() uint32 {
@@ -1433,7 +1514,7 @@ type ListQuestionsResponse struct {
 
 func (x *ListQuestionsResponse) Reset() {
 	*x = ListQuestionsResponse{}
-	mi := &file_risknet_v1_trials_proto_msgTypes[16]
+	mi := &file_risknet_v1_trials_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1445,7 +1526,7 @@ func (x *ListQuestionsResponse) String() string {
 func (*ListQuestionsResponse) ProtoMessage() {}
 
 func (x *ListQuestionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_trials_proto_msgTypes[16]
+	mi := &file_risknet_v1_trials_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1458,7 +1539,7 @@ func (x *ListQuestionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListQuestionsResponse.ProtoReflect.Descriptor instead.
 func (*ListQuestionsResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{16}
+	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ListQuestionsResponse) GetQuestions() []*AskedQuestion {
@@ -1498,7 +1579,7 @@ type AskedQuestion struct {
 
 func (x *AskedQuestion) Reset() {
 	*x = AskedQuestion{}
-	mi := &file_risknet_v1_trials_proto_msgTypes[17]
+	mi := &file_risknet_v1_trials_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1510,7 +1591,7 @@ func (x *AskedQuestion) String() string {
 func (*AskedQuestion) ProtoMessage() {}
 
 func (x *AskedQuestion) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_trials_proto_msgTypes[17]
+	mi := &file_risknet_v1_trials_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1523,7 +1604,7 @@ func (x *AskedQuestion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskedQuestion.ProtoReflect.Descriptor instead.
 func (*AskedQuestion) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{17}
+	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *AskedQuestion) GetAtMs() int64 {
@@ -1611,7 +1692,7 @@ type CountRefusalsRequest struct {
 
 func (x *CountRefusalsRequest) Reset() {
 	*x = CountRefusalsRequest{}
-	mi := &file_risknet_v1_trials_proto_msgTypes[18]
+	mi := &file_risknet_v1_trials_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1623,7 +1704,7 @@ func (x *CountRefusalsRequest) String() string {
 func (*CountRefusalsRequest) ProtoMessage() {}
 
 func (x *CountRefusalsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_trials_proto_msgTypes[18]
+	mi := &file_risknet_v1_trials_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1636,7 +1717,7 @@ func (x *CountRefusalsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountRefusalsRequest.ProtoReflect.Descriptor instead.
 func (*CountRefusalsRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{18}
+	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *CountRefusalsRequest) GetDecisionId() string {
@@ -1674,7 +1755,7 @@ type RefusalsResult struct {
 
 func (x *RefusalsResult) Reset() {
 	*x = RefusalsResult{}
-	mi := &file_risknet_v1_trials_proto_msgTypes[19]
+	mi := &file_risknet_v1_trials_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1686,7 +1767,7 @@ func (x *RefusalsResult) String() string {
 func (*RefusalsResult) ProtoMessage() {}
 
 func (x *RefusalsResult) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_trials_proto_msgTypes[19]
+	mi := &file_risknet_v1_trials_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1699,7 +1780,7 @@ func (x *RefusalsResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefusalsResult.ProtoReflect.Descriptor instead.
 func (*RefusalsResult) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{19}
+	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *RefusalsResult) GetReach() *Reach {
@@ -1743,7 +1824,7 @@ type Refusals struct {
 
 func (x *Refusals) Reset() {
 	*x = Refusals{}
-	mi := &file_risknet_v1_trials_proto_msgTypes[20]
+	mi := &file_risknet_v1_trials_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1755,7 +1836,7 @@ func (x *Refusals) String() string {
 func (*Refusals) ProtoMessage() {}
 
 func (x *Refusals) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_trials_proto_msgTypes[20]
+	mi := &file_risknet_v1_trials_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1768,7 +1849,7 @@ func (x *Refusals) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Refusals.ProtoReflect.Descriptor instead.
 func (*Refusals) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{20}
+	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Refusals) GetRule() string {
@@ -1826,7 +1907,7 @@ type SurveyHistoryRequest struct {
 
 func (x *SurveyHistoryRequest) Reset() {
 	*x = SurveyHistoryRequest{}
-	mi := &file_risknet_v1_trials_proto_msgTypes[21]
+	mi := &file_risknet_v1_trials_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1838,7 +1919,7 @@ func (x *SurveyHistoryRequest) String() string {
 func (*SurveyHistoryRequest) ProtoMessage() {}
 
 func (x *SurveyHistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_trials_proto_msgTypes[21]
+	mi := &file_risknet_v1_trials_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1851,7 +1932,7 @@ func (x *SurveyHistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SurveyHistoryRequest.ProtoReflect.Descriptor instead.
 func (*SurveyHistoryRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{21}
+	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *SurveyHistoryRequest) GetFromMs() int64 {
@@ -1891,7 +1972,7 @@ type HistorySurvey struct {
 
 func (x *HistorySurvey) Reset() {
 	*x = HistorySurvey{}
-	mi := &file_risknet_v1_trials_proto_msgTypes[22]
+	mi := &file_risknet_v1_trials_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1903,7 +1984,7 @@ func (x *HistorySurvey) String() string {
 func (*HistorySurvey) ProtoMessage() {}
 
 func (x *HistorySurvey) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_trials_proto_msgTypes[22]
+	mi := &file_risknet_v1_trials_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1916,7 +1997,7 @@ func (x *HistorySurvey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistorySurvey.ProtoReflect.Descriptor instead.
 func (*HistorySurvey) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{22}
+	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *HistorySurvey) GetMarksMs() []int64 {
@@ -1967,7 +2048,7 @@ type HistoryGap struct {
 
 func (x *HistoryGap) Reset() {
 	*x = HistoryGap{}
-	mi := &file_risknet_v1_trials_proto_msgTypes[23]
+	mi := &file_risknet_v1_trials_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1979,7 +2060,7 @@ func (x *HistoryGap) String() string {
 func (*HistoryGap) ProtoMessage() {}
 
 func (x *HistoryGap) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_trials_proto_msgTypes[23]
+	mi := &file_risknet_v1_trials_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1992,7 +2073,7 @@ func (x *HistoryGap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryGap.ProtoReflect.Descriptor instead.
 func (*HistoryGap) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{23}
+	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *HistoryGap) GetFromMs() int64 {
@@ -2028,7 +2109,7 @@ type ReadHistoryRequest struct {
 
 func (x *ReadHistoryRequest) Reset() {
 	*x = ReadHistoryRequest{}
-	mi := &file_risknet_v1_trials_proto_msgTypes[24]
+	mi := &file_risknet_v1_trials_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2040,7 +2121,7 @@ func (x *ReadHistoryRequest) String() string {
 func (*ReadHistoryRequest) ProtoMessage() {}
 
 func (x *ReadHistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_trials_proto_msgTypes[24]
+	mi := &file_risknet_v1_trials_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2053,7 +2134,7 @@ func (x *ReadHistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadHistoryRequest.ProtoReflect.Descriptor instead.
 func (*ReadHistoryRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{24}
+	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ReadHistoryRequest) GetFromMs() int64 {
@@ -2088,7 +2169,7 @@ type HistoryPage struct {
 
 func (x *HistoryPage) Reset() {
 	*x = HistoryPage{}
-	mi := &file_risknet_v1_trials_proto_msgTypes[25]
+	mi := &file_risknet_v1_trials_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2100,7 +2181,7 @@ func (x *HistoryPage) String() string {
 func (*HistoryPage) ProtoMessage() {}
 
 func (x *HistoryPage) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_trials_proto_msgTypes[25]
+	mi := &file_risknet_v1_trials_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2113,7 +2194,7 @@ func (x *HistoryPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryPage.ProtoReflect.Descriptor instead.
 func (*HistoryPage) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{25}
+	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *HistoryPage) GetRecords() []*HistoryRecord {
@@ -2142,7 +2223,7 @@ type HistoryRecord struct {
 
 func (x *HistoryRecord) Reset() {
 	*x = HistoryRecord{}
-	mi := &file_risknet_v1_trials_proto_msgTypes[26]
+	mi := &file_risknet_v1_trials_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2154,7 +2235,7 @@ func (x *HistoryRecord) String() string {
 func (*HistoryRecord) ProtoMessage() {}
 
 func (x *HistoryRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_trials_proto_msgTypes[26]
+	mi := &file_risknet_v1_trials_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2167,7 +2248,7 @@ func (x *HistoryRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryRecord.ProtoReflect.Descriptor instead.
 func (*HistoryRecord) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{26}
+	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *HistoryRecord) GetAtMs() int64 {
@@ -2251,7 +2332,7 @@ const file_risknet_v1_trials_proto_rawDesc = "" +
 	"\aMissing\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x10\n" +
 	"\x03why\x18\x02 \x01(\tR\x03why\x12\x15\n" +
-	"\x06why_zh\x18\x03 \x01(\tR\x05whyZh\"\x80\x04\n" +
+	"\x06why_zh\x18\x03 \x01(\tR\x05whyZh\"\xb6\x04\n" +
 	"\vTrialResult\x12'\n" +
 	"\x05reach\x18\x01 \x01(\v2\x11.risknet.v1.ReachR\x05reach\x12+\n" +
 	"\apassing\x18\x02 \x01(\v2\x11.risknet.v1.CountR\apassing\x12,\n" +
@@ -2263,9 +2344,16 @@ const file_risknet_v1_trials_proto_rawDesc = "" +
 	"\x04hash\x18\b \x01(\fR\x04hash\x12+\n" +
 	"\aunknown\x18\t \x01(\v2\x11.risknet.v1.CountR\aunknown\x12!\n" +
 	"\fbefore_facts\x18\n" +
-	" \x01(\x04R\vbeforeFacts\x127\n" +
+	" \x01(\x04R\vbeforeFacts\x12:\n" +
+	"\vcold_starts\x18\v \x03(\v2\x15.risknet.v1.ColdStartB\x02\x18\x01R\n" +
+	"coldStarts\x127\n" +
 	"\bcounters\x18\f \x03(\v2\x1b.risknet.v1.CounterEstimateR\bcounters\x12!\n" +
-	"\fcounter_room\x18\r \x01(\x03R\vcounterRoomJ\x04\b\v\x10\f\";\n" +
+	"\fcounter_room\x18\r \x01(\x03R\vcounterRoom\"\x9c\x01\n" +
+	"\tColdStart\x12\x12\n" +
+	"\x04rule\x18\x01 \x01(\tR\x04rule\x12\x1a\n" +
+	"\bcounters\x18\x02 \x03(\tR\bcounters\x12\x1a\n" +
+	"\bpayments\x18\x03 \x01(\x04R\bpayments\x12?\n" +
+	"\x12with_full_counters\x18\x04 \x01(\v2\x11.risknet.v1.CountR\x10withFullCounters:\x02\x18\x01\";\n" +
 	"\x0fCounterEstimate\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05bytes\x18\x02 \x01(\x03R\x05bytes\"\xe7\x01\n" +
@@ -2390,7 +2478,7 @@ func file_risknet_v1_trials_proto_rawDescGZIP() []byte {
 	return file_risknet_v1_trials_proto_rawDescData
 }
 
-var file_risknet_v1_trials_proto_msgTypes = make([]protoimpl.MessageInfo, 27)
+var file_risknet_v1_trials_proto_msgTypes = make([]protoimpl.MessageInfo, 28)
 var file_risknet_v1_trials_proto_goTypes = []any{
 	(*TryRulesRequest)(nil),       // 0: risknet.v1.TryRulesRequest
 	(*CountHitsRequest)(nil),      // 1: risknet.v1.CountHitsRequest
@@ -2400,25 +2488,26 @@ var file_risknet_v1_trials_proto_goTypes = []any{
 	(*Reach)(nil),                 // 5: risknet.v1.Reach
 	(*Missing)(nil),               // 6: risknet.v1.Missing
 	(*TrialResult)(nil),           // 7: risknet.v1.TrialResult
-	(*CounterEstimate)(nil),       // 8: risknet.v1.CounterEstimate
-	(*TrialExample)(nil),          // 9: risknet.v1.TrialExample
-	(*HitsResult)(nil),            // 10: risknet.v1.HitsResult
-	(*RuleHits)(nil),              // 11: risknet.v1.RuleHits
-	(*HubQuestion)(nil),           // 12: risknet.v1.HubQuestion
-	(*HubCall)(nil),               // 13: risknet.v1.HubCall
-	(*MembersAnswer)(nil),         // 14: risknet.v1.MembersAnswer
-	(*ListQuestionsRequest)(nil),  // 15: risknet.v1.ListQuestionsRequest
-	(*ListQuestionsResponse)(nil), // 16: risknet.v1.ListQuestionsResponse
-	(*AskedQuestion)(nil),         // 17: risknet.v1.AskedQuestion
-	(*CountRefusalsRequest)(nil),  // 18: risknet.v1.CountRefusalsRequest
-	(*RefusalsResult)(nil),        // 19: risknet.v1.RefusalsResult
-	(*Refusals)(nil),              // 20: risknet.v1.Refusals
-	(*SurveyHistoryRequest)(nil),  // 21: risknet.v1.SurveyHistoryRequest
-	(*HistorySurvey)(nil),         // 22: risknet.v1.HistorySurvey
-	(*HistoryGap)(nil),            // 23: risknet.v1.HistoryGap
-	(*ReadHistoryRequest)(nil),    // 24: risknet.v1.ReadHistoryRequest
-	(*HistoryPage)(nil),           // 25: risknet.v1.HistoryPage
-	(*HistoryRecord)(nil),         // 26: risknet.v1.HistoryRecord
+	(*ColdStart)(nil),             // 8: risknet.v1.ColdStart
+	(*CounterEstimate)(nil),       // 9: risknet.v1.CounterEstimate
+	(*TrialExample)(nil),          // 10: risknet.v1.TrialExample
+	(*HitsResult)(nil),            // 11: risknet.v1.HitsResult
+	(*RuleHits)(nil),              // 12: risknet.v1.RuleHits
+	(*HubQuestion)(nil),           // 13: risknet.v1.HubQuestion
+	(*HubCall)(nil),               // 14: risknet.v1.HubCall
+	(*MembersAnswer)(nil),         // 15: risknet.v1.MembersAnswer
+	(*ListQuestionsRequest)(nil),  // 16: risknet.v1.ListQuestionsRequest
+	(*ListQuestionsResponse)(nil), // 17: risknet.v1.ListQuestionsResponse
+	(*AskedQuestion)(nil),         // 18: risknet.v1.AskedQuestion
+	(*CountRefusalsRequest)(nil),  // 19: risknet.v1.CountRefusalsRequest
+	(*RefusalsResult)(nil),        // 20: risknet.v1.RefusalsResult
+	(*Refusals)(nil),              // 21: risknet.v1.Refusals
+	(*SurveyHistoryRequest)(nil),  // 22: risknet.v1.SurveyHistoryRequest
+	(*HistorySurvey)(nil),         // 23: risknet.v1.HistorySurvey
+	(*HistoryGap)(nil),            // 24: risknet.v1.HistoryGap
+	(*ReadHistoryRequest)(nil),    // 25: risknet.v1.ReadHistoryRequest
+	(*HistoryPage)(nil),           // 26: risknet.v1.HistoryPage
+	(*HistoryRecord)(nil),         // 27: risknet.v1.HistoryRecord
 }
 var file_risknet_v1_trials_proto_depIdxs = []int32{
 	2,  // 0: risknet.v1.Tally.all:type_name -> risknet.v1.Count
@@ -2439,52 +2528,54 @@ var file_risknet_v1_trials_proto_depIdxs = []int32{
 	4,  // 15: risknet.v1.TrialResult.stopped:type_name -> risknet.v1.Change
 	4,  // 16: risknet.v1.TrialResult.released:type_name -> risknet.v1.Change
 	3,  // 17: risknet.v1.TrialResult.blind:type_name -> risknet.v1.Tally
-	9,  // 18: risknet.v1.TrialResult.examples:type_name -> risknet.v1.TrialExample
+	10, // 18: risknet.v1.TrialResult.examples:type_name -> risknet.v1.TrialExample
 	2,  // 19: risknet.v1.TrialResult.unknown:type_name -> risknet.v1.Count
-	8,  // 20: risknet.v1.TrialResult.counters:type_name -> risknet.v1.CounterEstimate
-	5,  // 21: risknet.v1.HitsResult.reach:type_name -> risknet.v1.Reach
-	11, // 22: risknet.v1.HitsResult.rules:type_name -> risknet.v1.RuleHits
-	3,  // 23: risknet.v1.RuleHits.live:type_name -> risknet.v1.Tally
-	3,  // 24: risknet.v1.RuleHits.by_advice:type_name -> risknet.v1.Tally
-	3,  // 25: risknet.v1.RuleHits.shadow:type_name -> risknet.v1.Tally
-	0,  // 26: risknet.v1.HubCall.try:type_name -> risknet.v1.TryRulesRequest
-	1,  // 27: risknet.v1.HubCall.hits:type_name -> risknet.v1.CountHitsRequest
-	7,  // 28: risknet.v1.MembersAnswer.trial:type_name -> risknet.v1.TrialResult
-	10, // 29: risknet.v1.MembersAnswer.hits:type_name -> risknet.v1.HitsResult
-	19, // 30: risknet.v1.MembersAnswer.refusals:type_name -> risknet.v1.RefusalsResult
-	17, // 31: risknet.v1.ListQuestionsResponse.questions:type_name -> risknet.v1.AskedQuestion
-	14, // 32: risknet.v1.AskedQuestion.answer:type_name -> risknet.v1.MembersAnswer
-	5,  // 33: risknet.v1.RefusalsResult.reach:type_name -> risknet.v1.Reach
-	20, // 34: risknet.v1.RefusalsResult.refusals:type_name -> risknet.v1.Refusals
-	19, // 35: risknet.v1.RefusalsResult.network:type_name -> risknet.v1.RefusalsResult
-	2,  // 36: risknet.v1.Refusals.payments:type_name -> risknet.v1.Count
-	2,  // 37: risknet.v1.Refusals.fraud:type_name -> risknet.v1.Count
-	2,  // 38: risknet.v1.Refusals.good:type_name -> risknet.v1.Count
-	23, // 39: risknet.v1.HistorySurvey.gaps:type_name -> risknet.v1.HistoryGap
-	26, // 40: risknet.v1.HistoryPage.records:type_name -> risknet.v1.HistoryRecord
-	0,  // 41: risknet.v1.Trials.TryRules:input_type -> risknet.v1.TryRulesRequest
-	1,  // 42: risknet.v1.Trials.CountHits:input_type -> risknet.v1.CountHitsRequest
-	12, // 43: risknet.v1.Trials.AskMembers:input_type -> risknet.v1.HubQuestion
-	12, // 44: risknet.v1.Trials.AnswerHub:input_type -> risknet.v1.HubQuestion
-	15, // 45: risknet.v1.Trials.ListQuestions:input_type -> risknet.v1.ListQuestionsRequest
-	18, // 46: risknet.v1.Trials.CountRefusals:input_type -> risknet.v1.CountRefusalsRequest
-	12, // 47: risknet.v1.Trials.AnswerHubDaily:input_type -> risknet.v1.HubQuestion
-	21, // 48: risknet.v1.Trials.SurveyHistory:input_type -> risknet.v1.SurveyHistoryRequest
-	24, // 49: risknet.v1.Trials.ReadHistory:input_type -> risknet.v1.ReadHistoryRequest
-	7,  // 50: risknet.v1.Trials.TryRules:output_type -> risknet.v1.TrialResult
-	10, // 51: risknet.v1.Trials.CountHits:output_type -> risknet.v1.HitsResult
-	14, // 52: risknet.v1.Trials.AskMembers:output_type -> risknet.v1.MembersAnswer
-	14, // 53: risknet.v1.Trials.AnswerHub:output_type -> risknet.v1.MembersAnswer
-	16, // 54: risknet.v1.Trials.ListQuestions:output_type -> risknet.v1.ListQuestionsResponse
-	19, // 55: risknet.v1.Trials.CountRefusals:output_type -> risknet.v1.RefusalsResult
-	19, // 56: risknet.v1.Trials.AnswerHubDaily:output_type -> risknet.v1.RefusalsResult
-	22, // 57: risknet.v1.Trials.SurveyHistory:output_type -> risknet.v1.HistorySurvey
-	25, // 58: risknet.v1.Trials.ReadHistory:output_type -> risknet.v1.HistoryPage
-	50, // [50:59] is the sub-list for method output_type
-	41, // [41:50] is the sub-list for method input_type
-	41, // [41:41] is the sub-list for extension type_name
-	41, // [41:41] is the sub-list for extension extendee
-	0,  // [0:41] is the sub-list for field type_name
+	8,  // 20: risknet.v1.TrialResult.cold_starts:type_name -> risknet.v1.ColdStart
+	9,  // 21: risknet.v1.TrialResult.counters:type_name -> risknet.v1.CounterEstimate
+	2,  // 22: risknet.v1.ColdStart.with_full_counters:type_name -> risknet.v1.Count
+	5,  // 23: risknet.v1.HitsResult.reach:type_name -> risknet.v1.Reach
+	12, // 24: risknet.v1.HitsResult.rules:type_name -> risknet.v1.RuleHits
+	3,  // 25: risknet.v1.RuleHits.live:type_name -> risknet.v1.Tally
+	3,  // 26: risknet.v1.RuleHits.by_advice:type_name -> risknet.v1.Tally
+	3,  // 27: risknet.v1.RuleHits.shadow:type_name -> risknet.v1.Tally
+	0,  // 28: risknet.v1.HubCall.try:type_name -> risknet.v1.TryRulesRequest
+	1,  // 29: risknet.v1.HubCall.hits:type_name -> risknet.v1.CountHitsRequest
+	7,  // 30: risknet.v1.MembersAnswer.trial:type_name -> risknet.v1.TrialResult
+	11, // 31: risknet.v1.MembersAnswer.hits:type_name -> risknet.v1.HitsResult
+	20, // 32: risknet.v1.MembersAnswer.refusals:type_name -> risknet.v1.RefusalsResult
+	18, // 33: risknet.v1.ListQuestionsResponse.questions:type_name -> risknet.v1.AskedQuestion
+	15, // 34: risknet.v1.AskedQuestion.answer:type_name -> risknet.v1.MembersAnswer
+	5,  // 35: risknet.v1.RefusalsResult.reach:type_name -> risknet.v1.Reach
+	21, // 36: risknet.v1.RefusalsResult.refusals:type_name -> risknet.v1.Refusals
+	20, // 37: risknet.v1.RefusalsResult.network:type_name -> risknet.v1.RefusalsResult
+	2,  // 38: risknet.v1.Refusals.payments:type_name -> risknet.v1.Count
+	2,  // 39: risknet.v1.Refusals.fraud:type_name -> risknet.v1.Count
+	2,  // 40: risknet.v1.Refusals.good:type_name -> risknet.v1.Count
+	24, // 41: risknet.v1.HistorySurvey.gaps:type_name -> risknet.v1.HistoryGap
+	27, // 42: risknet.v1.HistoryPage.records:type_name -> risknet.v1.HistoryRecord
+	0,  // 43: risknet.v1.Trials.TryRules:input_type -> risknet.v1.TryRulesRequest
+	1,  // 44: risknet.v1.Trials.CountHits:input_type -> risknet.v1.CountHitsRequest
+	13, // 45: risknet.v1.Trials.AskMembers:input_type -> risknet.v1.HubQuestion
+	13, // 46: risknet.v1.Trials.AnswerHub:input_type -> risknet.v1.HubQuestion
+	16, // 47: risknet.v1.Trials.ListQuestions:input_type -> risknet.v1.ListQuestionsRequest
+	19, // 48: risknet.v1.Trials.CountRefusals:input_type -> risknet.v1.CountRefusalsRequest
+	13, // 49: risknet.v1.Trials.AnswerHubDaily:input_type -> risknet.v1.HubQuestion
+	22, // 50: risknet.v1.Trials.SurveyHistory:input_type -> risknet.v1.SurveyHistoryRequest
+	25, // 51: risknet.v1.Trials.ReadHistory:input_type -> risknet.v1.ReadHistoryRequest
+	7,  // 52: risknet.v1.Trials.TryRules:output_type -> risknet.v1.TrialResult
+	11, // 53: risknet.v1.Trials.CountHits:output_type -> risknet.v1.HitsResult
+	15, // 54: risknet.v1.Trials.AskMembers:output_type -> risknet.v1.MembersAnswer
+	15, // 55: risknet.v1.Trials.AnswerHub:output_type -> risknet.v1.MembersAnswer
+	17, // 56: risknet.v1.Trials.ListQuestions:output_type -> risknet.v1.ListQuestionsResponse
+	20, // 57: risknet.v1.Trials.CountRefusals:output_type -> risknet.v1.RefusalsResult
+	20, // 58: risknet.v1.Trials.AnswerHubDaily:output_type -> risknet.v1.RefusalsResult
+	23, // 59: risknet.v1.Trials.SurveyHistory:output_type -> risknet.v1.HistorySurvey
+	26, // 60: risknet.v1.Trials.ReadHistory:output_type -> risknet.v1.HistoryPage
+	52, // [52:61] is the sub-list for method output_type
+	43, // [43:52] is the sub-list for method input_type
+	43, // [43:43] is the sub-list for extension type_name
+	43, // [43:43] is the sub-list for extension extendee
+	0,  // [0:43] is the sub-list for field type_name
 }
 
 func init() { file_risknet_v1_trials_proto_init() }
@@ -2498,7 +2589,7 @@ func file_risknet_v1_trials_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_risknet_v1_trials_proto_rawDesc), len(file_risknet_v1_trials_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   27,
+			NumMessages:   28,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -59,7 +59,7 @@ func main() {
 	flag.IntVar(&opts.largeListingCount, "many", 10_000_000, "number of listings in the largest benchmarks")
 	flag.IntVar(&opts.answerCount, "checks", 10_000_000, "number of answers to verify under load")
 	flag.StringVar(&opts.out, "out", manualPage, "path of the report; the results (.jsonl) and plot (.svg) are saved in the same directory")
-	flag.Func("program", "use a binary instead of building it, as `VERSION=FILE`; the version is now, or a release of the paired rows", opts.programs.set)
+	flag.Func("program", "use a binary instead of building it, as `VERSION=FILE`; the version is now or "+pairedRelease, opts.programs.set)
 	otherProgram := flag.String("against", "", "compare this version with another risknet `program`, and print the results for benchstat")
 	reportOnly := flag.Bool("report", false, "write the report from saved results, without measuring")
 	echo := echoFlags()

@@ -11,17 +11,16 @@ import (
 	"time"
 
 	"golang.org/x/sync/errgroup"
-
-	"github.com/risknet/risknet/client/load"
 )
 
 // The paired rows compare the CPU time of this tree with that of a release. Two nodes with default settings take
 // turns with equal numbers of new payments, so their tables fill alike, and a slow minute affects both.
 
 const (
+	pairedRelease = "v0.9.0"
 	// allPairedRows selects them all in --rows.
 	allPairedRows = "paired"
-	// pairedListings is small, because each of eight nodes has to import it.
+	// pairedListings is small, because each node has to import it.
 	pairedListings = 10_000
 	// savePause is the longest pause between two saves of a node's counters; see package velocity.
 	savePause   = 30 * time.Second
@@ -35,40 +34,47 @@ type pairedRow struct {
 	load   pairedLoad
 	// isPython measures the library's process instead of the node, and has no load.
 	isPython bool
+	// redisRow, if not empty, names a further row, in which Redis takes a turn with as many payments after each pair.
+	redisRow string
 }
 
 // pairing is a list of rows that share two nodes.
 type pairing struct {
 	name        string
-	release     string
 	withWindows bool // adds rules on windows to the starter rules
 	isVerifying bool // stores identity checks
+	hasSibling  bool // each side has two nodes of one institution, which share the callers
 	rows        []pairedRow
 }
 
 var pairings = []pairing{
-	{name: "transports", release: "v0.6.0", rows: []pairedRow{
-		{name: "paired-json", checks: 8_000, load: singleJSON},
+	{name: "payments", withWindows: true, isVerifying: true, rows: []pairedRow{
+		{name: "paired-payment-batch", checks: 25_600, load: batchedPayments, redisRow: "payment-batch-cpu"},
+		{name: "paired-payment-json", checks: 6_000, load: singlePayments, redisRow: "payment-json-cpu"},
+		{name: "paired-verified-batch", checks: 76_800, load: batchedGRPC},
+		{name: "paired-verified-json", checks: 12_000, load: singleJSON},
+	}},
+	{name: "siblings", withWindows: true, isVerifying: true, hasSibling: true, rows: []pairedRow{
+		{name: "paired-sibling-batch", checks: 12_800, load: batchedPayments},
+		{name: "paired-sibling-json", checks: 4_000, load: singlePayments},
+	}},
+	{name: "transports", rows: []pairedRow{
+		{name: "paired-batch", checks: 76_800, load: batchedGRPC},
 		{name: "paired-json-batch", checks: 19_200, load: batchedJSON},
 		{name: "paired-unary", checks: 12_000, load: singleGRPC},
 		{name: "paired-python", checks: 1_000, isPython: true},
 	}},
-	{name: "batch", release: "v0.5.0", rows: []pairedRow{{name: "paired-batch", checks: 38_400, load: batchedGRPC}}},
-	{name: "windows", release: "v0.6.0", withWindows: true, rows: []pairedRow{{name: "paired-windows", checks: 38_400, load: batchedGRPC}}},
-	{name: "payments", release: "v0.8.0", withWindows: true, isVerifying: true, rows: []pairedRow{
-		{name: "paired-payment-batch", checks: 12_800, load: batchedPayments},
-		{name: "paired-payment-json", checks: 6_000, load: singlePayments},
-		{name: "paired-verified-batch", checks: 76_800, load: batchedGRPC},
-		{name: "paired-verified-json", checks: 20_000, load: singleJSON},
-	}},
 }
 
-func (r pairedRow) resultRows(release string) []row {
-	rows := []row{{name: r.name, peer: release, unit: "µs"}}
+func (r pairedRow) resultRows() []row {
+	rows := []row{{name: r.name, peer: pairedRelease, unit: "µs"}}
+	if r.redisRow != "" {
+		rows = append(rows, row{name: r.redisRow, peer: "Redis", unit: "µs"})
+	}
 	if r.isPython {
 		return rows
 	}
-	return append(rows, row{name: r.memoryRowName(), peer: release, unit: "MiB"})
+	return append(rows, row{name: r.memoryRowName(), peer: pairedRelease, unit: "MiB"})
 }
 
 func (r pairedRow) memoryRowName() string { return r.name + "-anon" }
@@ -78,7 +84,7 @@ func isPairedRow(name string) bool { return strings.HasPrefix(name, allPairedRow
 func (o *options) selectedPairings() (selected []pairing) {
 	for _, p := range pairings {
 		p.rows = slices.DeleteFunc(slices.Clone(p.rows), func(r pairedRow) bool {
-			return !o.selects(row{name: allPairedRows}) && !slices.ContainsFunc(r.resultRows(p.release), o.selects)
+			return !o.selects(row{name: allPairedRows}) && !slices.ContainsFunc(r.resultRows(), o.selects)
 		})
 		if len(p.rows) > 0 {
 			selected = append(selected, p)
@@ -110,79 +116,104 @@ func runPaired(ctx context.Context, o options, current *program, results *measur
 	return errors.Join(errs...)
 }
 
+// contest is a pairing at work.
+type contest struct {
+	*pairedRun
+	pairing
+	sides     [2]*pairedSide
+	redisPort string // empty if no row needs Redis
+	stopRedis func()
+}
+
+// rowTurns are the turns of each side, and the CPU time of a payment in each turn of Redis.
+type rowTurns struct {
+	sides       [2][]turn
+	redisMicros []float64
+}
+
 func (run *pairedRun) runPairing(ctx context.Context, p pairing) error {
-	sides := [2]*pairedSide{{version: p.release}, {version: currentVersion}}
-	for _, side := range sides {
-		side.customers = run.importListingCount
-		defer side.close()
-	}
-	warmUpErr := run.warmUpSides(ctx, p, sides)
+	c := &contest{pairedRun: run, pairing: p, sides: [2]*pairedSide{{version: pairedRelease}, {version: currentVersion}}}
+	defer c.close()
+	warmUpErr := c.warmUp(ctx)
 	for _, r := range p.rows {
-		turns, err := [2][]turn{}, warmUpErr
+		turns, err := rowTurns{}, warmUpErr
 		if err == nil {
-			turns, err = run.measureRow(ctx, r, run.runCount, sides)
+			turns, err = c.measureRow(ctx, r, run.runCount)
 		}
-		if err := run.recordRow(r, p.release, turns, err); err != nil {
+		if err := run.recordRow(r, turns, err); err != nil {
 			return err
 		}
 	}
 	return ctx.Err()
 }
 
-// warmUpSides starts the nodes and fills their tables. It prints the cost too, because the tables grow most then.
-func (run *pairedRun) warmUpSides(ctx context.Context, p pairing, sides [2]*pairedSide) error {
-	if err := run.startSides(ctx, p, sides); err != nil {
+func (c *contest) close() {
+	for _, side := range c.sides {
+		side.close()
+	}
+	if c.stopRedis != nil {
+		c.stopRedis()
+	}
+}
+
+// warmUp starts the nodes and fills their tables. It prints the cost too, because the tables grow most then.
+func (c *contest) warmUp(ctx context.Context) error {
+	if err := c.start(ctx); err != nil {
 		return err
 	}
-	warmUp := pairedRow{name: "warm-up-" + p.name, checks: max(1, run.importListingCount/warmUpPairs), load: batchedGRPC}
-	_, err := run.measureRow(ctx, warmUp, warmUpPairs, sides)
+	warmUp := pairedRow{name: "warm-up-" + c.name, checks: max(1, c.importListingCount/warmUpPairs), load: batchedGRPC}
+	_, err := c.measureRow(ctx, warmUp, warmUpPairs)
 	return err
 }
 
-func (run *pairedRun) startSides(ctx context.Context, p pairing, sides [2]*pairedSide) error {
-	run.machine.Lock()
-	defer run.machine.Unlock()
-	release, err := run.programs.release(ctx, run.current.dir, p.release)
+func (c *contest) start(ctx context.Context) error {
+	c.machine.Lock()
+	defer c.machine.Unlock()
+	release, err := c.programs.release(ctx, c.current.dir, pairedRelease)
 	if err != nil {
 		return err
 	}
-	for i, program := range []*program{release, run.current} {
-		err := sides[i].prepare(ctx, program, p.withWindows)
-		if err == nil && p.isVerifying {
-			err = sides[i].storeIdentityChecks(ctx)
-		}
-		if err != nil {
-			return fmt.Errorf("%s: %w", sides[i].version, err)
+	for i, program := range []*program{release, c.current} {
+		c.sides[i].customers = c.importListingCount
+		if err := c.sides[i].prepare(ctx, program, c.pairing); err != nil {
+			return fmt.Errorf("%s: %w", c.sides[i].version, err)
 		}
 	}
-	return nil
+	if !slices.ContainsFunc(c.pairing.rows, func(r pairedRow) bool { return r.redisRow != "" }) {
+		return nil
+	}
+	if c.redisPort, c.stopRedis, err = startRedis(ctx, 1); err != nil {
+		return err
+	}
+	return prepareRedisService(ctx, c.redisPort, pairedListings, c.importListingCount)
 }
 
-// measureRow prints and returns the turns of each side.
-func (run *pairedRun) measureRow(ctx context.Context, r pairedRow, pairs int, sides [2]*pairedSide) ([2][]turn, error) {
-	turns, err := run.takeTurns(ctx, r, pairs, sides)
+// measureRow prints and returns the turns.
+func (c *contest) measureRow(ctx context.Context, r pairedRow, pairs int) (rowTurns, error) {
+	turns, err := c.takeTurns(ctx, r, pairs)
 	if err == nil && !r.isPython {
 		var group errgroup.Group
-		for i, side := range sides {
-			group.Go(func() error { return side.addDeferredWork(ctx, turns[i]) })
+		for i, side := range c.sides {
+			group.Go(func() error { return side.addDeferredWork(ctx, turns.sides[i]) })
 		}
 		err = group.Wait()
 	}
 	if err != nil {
 		return turns, err
 	}
-	run.mu.Lock()
-	defer run.mu.Unlock()
-	printTurns(os.Stdout, r.name, sides[0].version, turns)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	printTurns(os.Stdout, r.name, pairedRelease, turns.sides)
+	printAgainstRedis(os.Stdout, r.name, turns)
 	return turns, nil
 }
 
-func (run *pairedRun) takeTurns(ctx context.Context, r pairedRow, pairs int, sides [2]*pairedSide) (turns [2][]turn, err error) {
-	run.machine.Lock()
-	defer run.machine.Unlock()
-	for _, side := range sides {
+func (c *contest) takeTurns(ctx context.Context, r pairedRow, pairs int) (turns rowTurns, err error) {
+	c.machine.Lock()
+	defer c.machine.Unlock()
+	for _, side := range c.sides {
 		side.rowStartedAt = time.Now()
-		if side.rowStart, err = load.ReadServerUse(ctx, side.client); err != nil {
+		if side.rowStart, err = side.use(ctx); err != nil {
 			return turns, err
 		}
 	}
@@ -190,14 +221,22 @@ func (run *pairedRun) takeTurns(ctx context.Context, r pairedRow, pairs int, sid
 		s := sideOfTurn(i)
 		var t turn
 		if r.isPython {
-			t, err = sides[1].pythonTurn(ctx, sides[s].version, r.checks) // both libraries call the same node
+			t, err = c.sides[1].pythonTurn(ctx, c.sides[s].version, r.checks) // both libraries call the same node
 		} else {
-			t, err = sides[s].nodeTurn(ctx, r.load, r.checks)
+			t, err = c.sides[s].nodeTurn(ctx, r.load, r.checks)
 		}
 		if err != nil {
-			return turns, fmt.Errorf("%s: %w", sides[s].version, err)
+			return turns, fmt.Errorf("%s: %w", c.sides[s].version, err)
 		}
-		turns[s] = append(turns[s], t)
+		turns.sides[s] = append(turns.sides[s], t)
+		if r.redisRow != "" && i%2 == 1 {
+			pipeline := redisPipeline{connections: r.load.callers, payments: r.load.batchSize, isWhole: true}
+			micros, err := pipeline.cpuMicros(ctx, c.redisPort, c.importListingCount, func(sent int64) bool { return sent < int64(r.checks) })
+			if err != nil {
+				return turns, fmt.Errorf("redis: %w", err)
+			}
+			turns.redisMicros = append(turns.redisMicros, micros)
+		}
 	}
 	return turns, nil
 }
@@ -206,17 +245,22 @@ func (run *pairedRun) takeTurns(ctx context.Context, r pairedRow, pairs int, sid
 func sideOfTurn(i int) int { return (i + i/2) % 2 }
 
 // recordRow records each pair as a run, or else one failed run.
-func (run *pairedRun) recordRow(r pairedRow, release string, turns [2][]turn, failure error) error {
+func (run *pairedRun) recordRow(r pairedRow, turns rowTurns, failure error) error {
 	run.mu.Lock()
 	defer run.mu.Unlock()
-	rows := r.resultRows(release)
+	rows := r.resultRows()
 	if failure != nil {
 		return run.results.record(rows, func() (_, _ valuesByRow, _ error) { return nil, nil, failure })
 	}
-	values := func(t turn) valuesByRow { return valuesByRow{r.name: t.cpuMicros(), r.memoryRowName(): t.anonMiB} }
-	for i := range turns[0] {
-		pair := func() (theirs, ours valuesByRow, _ error) { return values(turns[0][i]), values(turns[1][i]), nil }
-		if err := run.results.record(rows, pair); err != nil {
+	values := func(t turn) valuesByRow {
+		return valuesByRow{r.name: t.cpuMicros(), r.redisRow: t.cpuMicros(), r.memoryRowName(): t.anonMiB}
+	}
+	for i := range turns.sides[0] {
+		theirs, ours := values(turns.sides[0][i]), values(turns.sides[1][i])
+		if r.redisRow != "" {
+			theirs[r.redisRow] = turns.redisMicros[i]
+		}
+		if err := run.results.record(rows, func() (_, _ valuesByRow, _ error) { return theirs, ours, nil }); err != nil {
 			return err
 		}
 	}

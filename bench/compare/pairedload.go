@@ -89,7 +89,7 @@ func (s *pairedSide) postJSON(ctx context.Context, caller int, method string, in
 	if err != nil {
 		return err
 	}
-	request, err := http.NewRequestWithContext(ctx, http.MethodPost, "https://"+s.nodes[0].HTTP+method, bytes.NewReader(body))
+	request, err := http.NewRequestWithContext(ctx, http.MethodPost, "https://"+s.targets[caller%len(s.targets)].HTTP+method, bytes.NewReader(body))
 	if err != nil {
 		return err
 	}

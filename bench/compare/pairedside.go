@@ -23,32 +23,41 @@ import (
 	"github.com/risknet/risknet/client/load"
 )
 
-// pairedSide is the node of one version. Its connections stay open between the turns.
+// pairedSide is the nodes of one version. Its connections stay open between the turns.
 type pairedSide struct {
 	network
 	version      string
+	targets      []plannedNode // the callers are dealt out to them
 	conns        []*grpc.ClientConn
 	transports   []*http.Transport // one for each caller
 	rowStart     load.ServerUse
 	rowStartedAt time.Time
 }
 
-func (s *pairedSide) prepare(ctx context.Context, p *program, withWindows bool) error {
+func (s *pairedSide) prepare(ctx context.Context, program *program, p pairing) error {
 	s.size = 1
-	if err := s.start(ctx, p); err != nil {
+	if p.hasSibling {
+		s.size, s.institutions = 2, "hub,hub"
+	}
+	if err := s.start(ctx, program); err != nil {
 		return err
 	}
-	if withWindows {
+	if p.withWindows {
 		if err := s.activateRealisticRules(ctx); err != nil {
 			return err
 		}
 	}
-	return errors.Join(s.connect(s.nodes[0].API, s.client.TLSConfig()), s.list(ctx, pairedListings))
+	err := errors.Join(s.connect(s.client.TLSConfig(), s.nodes...), s.list(ctx, pairedListings), s.together(ctx))
+	if err != nil || !p.isVerifying {
+		return err
+	}
+	return s.storeIdentityChecks(ctx)
 }
 
-func (s *pairedSide) connect(address string, config *tls.Config) error {
-	for range batchedGRPC.callers {
-		conn, err := client.DialNode(address, config)
+func (s *pairedSide) connect(config *tls.Config, targets ...plannedNode) error {
+	s.targets = targets
+	for caller := range batchedGRPC.callers {
+		conn, err := client.DialNode(targets[caller%len(targets)].API, config)
 		if err != nil {
 			return err
 		}
@@ -58,6 +67,23 @@ func (s *pairedSide) connect(address string, config *tls.Config) error {
 		s.transports = append(s.transports, &http.Transport{TLSClientConfig: config.Clone(), DisableCompression: true})
 	}
 	return nil
+}
+
+// sum adds up a figure of the nodes' processes.
+func (s *pairedSide) sum(figureOf func(pid int) (float64, error)) (total float64, err error) {
+	for _, node := range s.targets {
+		figure, nodeErr := figureOf(node.PID)
+		total, err = total+figure, errors.Join(err, nodeErr)
+	}
+	return total, err
+}
+
+// use returns the CPU time of all nodes, and the work that one of them has skipped.
+func (s *pairedSide) use(ctx context.Context) (use load.ServerUse, err error) {
+	if use, err = load.ReadServerUse(ctx, s.client); err == nil {
+		use.CPU, err = s.sum(cpuOf)
+	}
+	return use, err
 }
 
 func (s *pairedSide) disconnect() {
@@ -79,8 +105,7 @@ func (s *pairedSide) close() {
 
 // nodeTurn sends a number of new payments, and verifies each answer.
 func (s *pairedSide) nodeTurn(ctx context.Context, load pairedLoad, checks int) (turn, error) {
-	pid := s.nodes[0].PID
-	before, err := cpuOf(pid)
+	before, err := s.sum(cpuOf)
 	if err != nil {
 		return turn{}, err
 	}
@@ -88,12 +113,12 @@ func (s *pairedSide) nodeTurn(ctx context.Context, load pairedLoad, checks int) 
 	if t.refused, err = s.sendPayments(ctx, load, checks); err != nil {
 		return t, err
 	}
-	after, err := cpuOf(pid)
+	after, err := s.sum(cpuOf)
 	if err != nil {
 		return t, err
 	}
 	t.seconds, t.cpuSeconds = time.Since(start).Seconds(), after-before
-	t.anonMiB, err = anonOf(pid)
+	t.anonMiB, err = s.sum(anonOf)
 	return t, err
 }
 
@@ -112,7 +137,7 @@ func (s *pairedSide) addDeferredWork(ctx context.Context, turns []turn) (err err
 	if err := s.idleFor(ctx, time.Second); err != nil {
 		return err
 	}
-	end, err := load.ReadServerUse(ctx, s.client)
+	end, err := s.use(ctx)
 	if err != nil {
 		return err
 	}
@@ -122,6 +147,7 @@ func (s *pairedSide) addDeferredWork(ctx context.Context, turns []turn) (err err
 
 func (s *pairedSide) sendPayments(ctx context.Context, load pairedLoad, checks int) (refused int, err error) {
 	var taken, refusals atomic.Int64
+	late := make([]lateOutcomes, max(1, len(s.targets)))
 	group, ctx := errgroup.WithContext(ctx)
 	for caller := range load.callers {
 		group.Go(func() error {
@@ -133,19 +159,23 @@ func (s *pairedSide) sendPayments(ctx context.Context, load pairedLoad, checks i
 			for i := range series {
 				series[i] = benchload.New(s.customers, 0)
 			}
+			late := &late[caller%len(late)]
 			for {
 				end := int(taken.Add(int64(load.batchSize)))
 				var batch []*apiv1.CheckRequest
 				for i := end - load.batchSize; i < min(end, checks); i++ {
 					batch = append(batch, nextPayment(series[len(batch)], i))
 				}
-				if len(batch) == 0 {
-					return nil
-				}
-				if load.report == nil {
+				switch {
+				case len(batch) == 0:
+					return s.sendOutcomes(ctx, load, caller, late, 0)
+				case load.report == nil:
 					err = sendUntilAnswered(ctx, send, batch, &refusals)
-				} else {
-					err = s.sendWholePayments(ctx, load, caller, send, batch, &refusals)
+				default:
+					if err = sendBothPhases(ctx, send, batch, &refusals); err == nil {
+						late.add(batch)
+						err = s.sendOutcomes(ctx, load, caller, late, outcomeLag)
+					}
 				}
 				if err != nil {
 					return err

@@ -62,6 +62,18 @@ func printTurns(out io.Writer, name, release string, turns [2][]turn) {
 	fmt.Fprintln(out)
 }
 
+// printAgainstRedis prints nothing for a row without turns of Redis.
+func printAgainstRedis(out io.Writer, name string, turns rowTurns) {
+	if turns.redisMicros == nil {
+		return
+	}
+	var ours []float64
+	for _, t := range turns.sides[1] {
+		ours = append(ours, t.cpuMicros())
+	}
+	fmt.Fprintf(out, "# %s against Redis: CPU median %s, total %s\n", name, medianRatio(ours, turns.redisMicros), totalRatio(ours, turns.redisMicros))
+}
+
 // medianRatio formats the median and the range of the pairs' ratios.
 func medianRatio(ours, theirs []float64) string {
 	if len(ours) == 0 || len(ours) != len(theirs) {

@@ -6,7 +6,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"github.com/risknet/risknet/internal/testkit/releases"
@@ -26,8 +25,8 @@ type programPaths map[string]string
 // set adds a value of --program.
 func (paths programPaths) set(value string) (err error) {
 	version, path, _ := strings.Cut(value, "=")
-	if version != currentVersion && !slices.ContainsFunc(pairings, func(p pairing) bool { return p.release == version }) {
-		return errors.New("specify now=FILE, or a release of the paired rows, as in " + pairings[0].release + "=FILE")
+	if version != currentVersion && version != pairedRelease {
+		return errors.New("specify now=FILE or " + pairedRelease + "=FILE")
 	}
 	paths[version], err = exec.LookPath(path)
 	return err

@@ -31,7 +31,7 @@ func (n *network) realisticTrials(o options) []trial {
 	for _, state := range tailStates {
 		trials = append(trials, n.tailTrial(o, state))
 	}
-	return append(trials, n.redisPaymentTrial(o)) // last, because its identity checks stay
+	return trials
 }
 
 func (n *network) rateTrial(o options, mode string) trial {

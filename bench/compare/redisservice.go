@@ -3,7 +3,6 @@ package main
 import (
 	"bufio"
 	"context"
-	"errors"
 	"fmt"
 	"net"
 	"strconv"
@@ -25,19 +24,13 @@ import (
 // redisPipeline is how a service on Redis would handle the load of a mode of load.Run.
 type redisPipeline struct {
 	mode                  string
-	connections, payments int // payments share a round trip
-	// whole is the node's load if the pipeline sends whole payments. Otherwise it sends one check of each.
-	whole *pairedLoad
+	connections, payments int  // payments share a round trip
+	isWhole               bool // it sends whole payments, instead of one check of each
 }
 
 var (
 	batchPipeline  = redisPipeline{mode: "batch", connections: 4, payments: 64}
 	singlePipeline = redisPipeline{mode: "json", connections: 50, payments: 1}
-
-	wholePipelines = []redisPipeline{
-		{mode: "batch", connections: 4, payments: 64, whole: &batchedPayments},
-		{mode: "json", connections: 50, payments: 1, whole: &singlePayments},
-	}
 )
 
 func (n *network) redisServiceTrial(o options) trial {
@@ -50,7 +43,7 @@ func (n *network) redisServiceTrial(o options) trial {
 		if port, stop, err = startRedis(ctx, 1); err != nil {
 			return nil, err
 		}
-		if err = prepareRedisService(ctx, port, n.customers); err != nil {
+		if err = prepareRedisService(ctx, port, n.customers, n.customers); err != nil {
 			stop()
 		}
 		return stop, err
@@ -62,7 +55,8 @@ func (n *network) redisServiceTrial(o options) trial {
 		theirs, ours = valuesByRow{}, valuesByRow{}
 		for i, p := range pipelines {
 			name := t.rows[i].name
-			if theirs[name], err = p.cpuMicros(ctx, port, n.customers, o.runDuration); err != nil {
+			end := time.Now().Add(o.runDuration)
+			if theirs[name], err = p.cpuMicros(ctx, port, n.customers, func(int64) bool { return time.Now().Before(end) }); err != nil {
 				return nil, nil, err
 			}
 			run, err := n.runRealistic(ctx, load.Config{Mode: p.mode, Duration: o.runDuration, Hits: listedShare})
@@ -76,51 +70,9 @@ func (n *network) redisServiceTrial(o options) trial {
 	return t
 }
 
-// redisPaymentTrial is like redisServiceTrial, for whole payments at a node with stored identity checks.
-func (n *network) redisPaymentTrial(o options) trial {
-	var port string
-	var side *pairedSide
-	t := trial{prepare: func(ctx context.Context) (stop func(), err error) {
-		if _, err := n.warmedUp(o)(ctx); err != nil {
-			return nil, err
-		}
-		var stopRedis func()
-		if port, stopRedis, err = startRedis(ctx, 1); err != nil {
-			return nil, err
-		}
-		side = &pairedSide{network: *n}
-		stop = func() { side.disconnect(); stopRedis() }
-		err = errors.Join(prepareRedisService(ctx, port, n.customers), side.list(ctx, pairedListings), side.connect(n.nodes[0].API, n.client.TLSConfig()))
-		if err = errors.Join(err, side.storeIdentityChecks(ctx)); err != nil {
-			stop()
-		}
-		return stop, err
-	}}
-	for _, p := range wholePipelines {
-		t.rows = append(t.rows, row{name: "payment-" + p.mode + "-cpu", peer: "Redis", unit: "µs"})
-	}
-	t.measure = func(ctx context.Context) (theirs, ours valuesByRow, err error) {
-		const paymentsPerSecond = 8_000 // makes a run last about as long as the others
-		theirs, ours = valuesByRow{}, valuesByRow{}
-		for i, p := range wholePipelines {
-			name := t.rows[i].name
-			if theirs[name], err = p.cpuMicros(ctx, port, n.customers, o.runDuration); err != nil {
-				return nil, nil, err
-			}
-			run, err := side.nodeTurn(ctx, *p.whole, int(o.runDuration.Seconds()*paymentsPerSecond))
-			if err != nil {
-				return nil, nil, err
-			}
-			ours[name] = run.cpuMicros()
-		}
-		return theirs, ours, nil
-	}
-	return t
-}
-
 // prepareRedisService gives Redis as many listings and earlier payments as the node has.
-func prepareRedisService(ctx context.Context, port string, customers int) error {
-	if err := addToRedisSet(ctx, port, "risk:listed", strings.Fields(string(benchload.ListedDevices(customers)))); err != nil {
+func prepareRedisService(ctx context.Context, port string, listings, customers int) error {
+	if err := addToRedisSet(ctx, port, "risk:listed", strings.Fields(string(benchload.ListedDevices(listings)))); err != nil {
 		return err
 	}
 	_, err := batchPipeline.send(ctx, port, customers, func(sent int64) bool { return sent < int64(customers) })
@@ -128,7 +80,7 @@ func prepareRedisService(ctx context.Context, port string, customers int) error 
 }
 
 // cpuMicros returns the CPU time that Redis needs for a payment.
-func (p redisPipeline) cpuMicros(ctx context.Context, port string, customers int, duration time.Duration) (float64, error) {
+func (p redisPipeline) cpuMicros(ctx context.Context, port string, customers int, continues func(sent int64) bool) (float64, error) {
 	pid, err := redisPID(ctx, port)
 	if err != nil {
 		return 0, err
@@ -137,8 +89,7 @@ func (p redisPipeline) cpuMicros(ctx context.Context, port string, customers int
 	if err != nil {
 		return 0, err
 	}
-	end := time.Now().Add(duration)
-	payments, err := p.send(ctx, port, customers, func(int64) bool { return time.Now().Before(end) })
+	payments, err := p.send(ctx, port, customers, continues)
 	if err != nil {
 		return 0, err
 	}
@@ -169,7 +120,7 @@ func (p redisPipeline) send(ctx context.Context, port string, customers int, con
 			defer conn.Close()
 			in, payments := bufio.NewReader(conn), benchload.New(customers, listedShare)
 			steps := redisSteps
-			if p.whole == nil {
+			if !p.isWhole {
 				steps = steps[:1]
 			}
 			commands := make([][]byte, len(steps))

@@ -83,7 +83,7 @@ func (s *soak) run(ctx context.Context, customers int) error {
 func (s *soak) pay(ctx context.Context, node plannedNode, payments int, storesIdentityChecks bool) error {
 	side := &pairedSide{network: *s.network}
 	defer side.disconnect()
-	err := side.connect(node.API, s.member.TLSConfig())
+	err := side.connect(s.member.TLSConfig(), node)
 	if err == nil && storesIdentityChecks {
 		err = side.storeIdentityChecks(ctx)
 	}

@@ -96,7 +96,6 @@ func (n *network) trouble(ctx context.Context, judge *judge, count int) error {
 	chunks := (count + risk.MaxItems - 1) / risk.MaxItems
 	group, inner := errgroup.WithContext(ctx)
 	next := make(chan int)
-	var restartErr error
 	started := time.Now()
 	group.Go(func() error {
 		defer close(next)
@@ -109,9 +108,7 @@ func (n *network) trouble(ctx context.Context, judge *judge, count int) error {
 					if err := n.requireOtherLeader(inner, first); err != nil {
 						return err
 					}
-					// On a slow machine, the command times out while the node is still following the import.
-					restartErr = n.testnet(inner, "restart", "--node", first)
-					return nil
+					return n.testnet(inner, "restart", "--node", first)
 				})
 			}
 			select {
@@ -143,7 +140,7 @@ func (n *network) trouble(ctx context.Context, judge *judge, count int) error {
 	ctx, cancel := context.WithTimeout(ctx, catchUpTimeout)
 	defer cancel()
 	if err := n.together(ctx); err != nil {
-		return errors.Join(fmt.Errorf("wait for all nodes to catch up: %w", err), restartErr)
+		return fmt.Errorf("wait for all nodes to catch up: %w", err)
 	}
 	fmt.Printf("all nodes have applied the import after %s\n", time.Since(started).Round(time.Second))
 	return n.waitUntilReady(ctx)

@@ -3,6 +3,8 @@ package main
 import (
 	"context"
 	"fmt"
+	"math/rand/v2"
+	"sync"
 	"sync/atomic"
 
 	"golang.org/x/sync/errgroup"
@@ -13,8 +15,13 @@ import (
 
 // A whole payment is two checks, in the phases pre and in, and then its outcome.
 
-// storedIdentityChecks is a day's worth for an institution with 100 million payments a month.
-const storedIdentityChecks = 30_000
+const (
+	// storedIdentityChecks is a day's worth for an institution with 100 million payments a month.
+	storedIdentityChecks = 30_000
+	declinedShare        = 0.04
+	// outcomeLag is the number of payments that a node checks between a payment and its outcome.
+	outcomeLag = 640
+)
 
 // reportOutcomes sends one message and waits for the response.
 type reportOutcomes func(ctx context.Context, s *pairedSide, caller int, request *apiv1.ReportOutcomesRequest) (*apiv1.ReportOutcomesResponse, error)
@@ -33,9 +40,9 @@ func reportOverJSON(ctx context.Context, s *pairedSide, caller int, request *api
 	return response, s.postJSON(ctx, caller, apiv1.Decisions_ReportOutcomes_FullMethodName, request, response)
 }
 
-// sendWholePayments fails unless each outcome is stored with both checks.
-func (s *pairedSide) sendWholePayments(ctx context.Context, load pairedLoad, caller int, send sendChecks, batch []*apiv1.CheckRequest, refusals *atomic.Int64) error {
-	phases := []string{"pre", "in"}
+var phases = []string{"pre", "in"}
+
+func sendBothPhases(ctx context.Context, send sendChecks, batch []*apiv1.CheckRequest, refusals *atomic.Int64) error {
 	for _, phase := range phases {
 		for _, check := range batch {
 			check.Payment.Phase = phase
@@ -44,31 +51,63 @@ func (s *pairedSide) sendWholePayments(ctx context.Context, load pairedLoad, cal
 			return err
 		}
 	}
-	request := &apiv1.ReportOutcomesRequest{}
-	for _, check := range batch {
-		request.Outcomes = append(request.Outcomes, approvalOf(check))
-	}
-	response, err := load.report(ctx, s, caller, request)
-	if err != nil {
-		return err
-	}
-	if len(response.Results) != len(batch) {
-		return fmt.Errorf("%d results for %d outcomes", len(response.Results), len(batch))
-	}
-	for i, result := range response.Results {
-		if result.Error != "" || int(result.Decisions) != len(phases) {
-			return fmt.Errorf("the outcome of %s was stored with %d decisions: %s", batch[i].Payment.TransactionId, result.Decisions, result.Error)
-		}
-	}
 	return nil
 }
 
-// approvalOf names the payees, because terminals reuse transaction ids.
-func approvalOf(check *apiv1.CheckRequest) *apiv1.PaymentOutcome {
+// lateOutcomes holds the outcomes that a node has not got yet, oldest first.
+type lateOutcomes struct {
+	mu      sync.Mutex
+	waiting []*apiv1.PaymentOutcome
+}
+
+func (l *lateOutcomes) add(batch []*apiv1.CheckRequest) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, check := range batch {
+		l.waiting = append(l.waiting, outcomeOf(check))
+	}
+}
+
+// take returns up to count outcomes, and leaves the newest ones.
+func (l *lateOutcomes) take(count, leaves int) (taken []*apiv1.PaymentOutcome) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	count = max(0, min(count, len(l.waiting)-leaves))
+	taken, l.waiting = l.waiting[:count], l.waiting[count:]
+	return taken
+}
+
+// sendOutcomes sends all outcomes but the newest. It fails unless each is stored with both checks.
+func (s *pairedSide) sendOutcomes(ctx context.Context, load pairedLoad, caller int, late *lateOutcomes, leaves int) error {
+	for {
+		outcomes := late.take(load.batchSize, leaves)
+		if len(outcomes) == 0 {
+			return nil
+		}
+		response, err := load.report(ctx, s, caller, &apiv1.ReportOutcomesRequest{Outcomes: outcomes})
+		if err != nil {
+			return err
+		}
+		if len(response.Results) != len(outcomes) {
+			return fmt.Errorf("%d results for %d outcomes", len(response.Results), len(outcomes))
+		}
+		for i, result := range response.Results {
+			if result.Error != "" || int(result.Decisions) != len(phases) {
+				return fmt.Errorf("the outcome of %s was stored with %d decisions: %s", outcomes[i].TransactionId, result.Decisions, result.Error)
+			}
+		}
+	}
+}
+
+// outcomeOf names the payees, because terminals reuse transaction ids.
+func outcomeOf(check *apiv1.CheckRequest) *apiv1.PaymentOutcome {
 	o := &apiv1.PaymentOutcome{TransactionId: check.Payment.TransactionId, Result: "approved"}
+	if rand.Float64() < declinedShare {
+		o.Result = "declined"
+	}
 	for _, subject := range check.Subjects {
 		if subject.Role == "payee" {
-			o.Subjects = append(o.Subjects, subject)
+			o.Subjects = append(o.Subjects, &apiv1.Subject{Kind: subject.Kind, Role: subject.Role, Value: subject.Value})
 		}
 	}
 	return o

@@ -39,6 +39,7 @@ func (s *Service) Answer(ctx context.Context, req *apiv1.CheckRequest, caller id
 
 // answer answers one encoded check request. request must not be modified until answer returns.
 func (s *Service) answer(ctx context.Context, scratch *checkScratch, request []byte, response *reply) error {
+	s.yieldToCatchUp()
 	decoded := &scratch.decoded
 	if err := s.decodeRequest(decoded, request); err != nil {
 		return err

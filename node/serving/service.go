@@ -3,6 +3,7 @@ package serving
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
@@ -41,6 +42,8 @@ type Config struct {
 	Record func(*identity.Identity, *check.Query, *risk.Verdict)
 	// Prefetch is called before a check. It warms the CPU cache for Record. It may be nil.
 	Prefetch func(*check.Query)
+	// IsCatchingUp is set while committed entries wait long to be applied. It may be nil.
+	IsCatchingUp *atomic.Bool
 	// Payments counts payments. It may be nil.
 	Payments PaymentCounter
 	// Decisions assigns ids to answers and stores them. If it is nil, answers have no id.
@@ -57,6 +60,7 @@ type Service struct {
 	keys            *Keys
 	metrics         *Metrics
 	shedder         *loadShedder
+	catchUp         catchUpShare
 	scratch         sync.Pool // of *checkScratch
 	isReplayingPast bool      // true when replaying past requests; see [Historical]
 }

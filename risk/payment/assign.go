@@ -26,9 +26,8 @@ type Assignment[S any] struct {
 // An authorization result goes to the newest attempt before it. A finding goes to the approved attempt,
 // or else to the newest.
 func Assign[S any](candidates []*Payment[S], reported Outcome) Assignment[S] {
-	candidates = slices.SortedStableFunc(slices.Values(candidates), func(a, b *Payment[S]) int {
-		return cmp.Compare(a.Last().eventMs(), b.Last().eventMs())
-	})
+	candidates = slices.Clone(candidates)
+	slices.SortStableFunc(candidates, func(a, b *Payment[S]) int { return cmp.Compare(a.Last().eventMs(), b.Last().eventMs()) })
 	if p := notifiedAgain(candidates, reported); p != nil {
 		return Assignment[S]{Payment: p, Checks: p.AllChecks(), IsStale: true}
 	}

@@ -20,13 +20,17 @@ func Group[S any](checks []*Check[S]) []*Payment[S] {
 func GroupAll[S any](checks []*Check[S]) (payments []*Payment[S]) {
 	slices.SortStableFunc(checks, func(a, b *Check[S]) int { return cmp.Compare(a.groupingOrder(), b.groupingOrder()) })
 	orders, nextRefundMs := map[string]*order[S]{}, nextRefundTimes(checks)
+	var first order[S] // most calls have one order, which needs no map
 	for _, c := range checks {
 		o := orders[c.TransactionID]
-		if o == nil {
+		switch {
+		case c.TransactionID == "": // such a check is a payment of its own
 			o = &order[S]{}
-			if c.TransactionID != "" { // a check without an id is a payment of its own
-				orders[c.TransactionID] = o
-			}
+		case c.TransactionID == checks[0].TransactionID:
+			o = &first
+		case o == nil:
+			o = &order[S]{}
+			orders[c.TransactionID] = o
 		}
 		if c.IsRefund {
 			if p := o.find(c); p != nil {
@@ -36,6 +40,7 @@ func GroupAll[S any](checks []*Check[S]) (payments []*Payment[S]) {
 			payments = append(payments, started)
 		}
 	}
+	first.dropCopiedAuthorizations()
 	for _, o := range orders {
 		o.dropCopiedAuthorizations()
 	}
@@ -55,7 +60,8 @@ type order[S any] struct {
 // find returns the payment that c belongs to, or nil.
 func (o *order[S]) find(c *Check[S]) *Payment[S] {
 	candidates := o.recent
-	if older := o.older[c.Parties.fingerprint()]; older != nil {
+	if o.older != nil {
+		older := o.older[c.Parties.fingerprint()]
 		candidates = slices.Concat(older[max(0, len(older)-maxCompared):], o.recent)
 	}
 	return best(candidates, func(p *Payment[S]) int { return p.fit(c) })

@@ -55,6 +55,9 @@ func (ps Parties) Differ(others Parties) bool { return ps.differIn(others, Ident
 func (ps Parties) PayeesDiffer(others Parties) bool { return ps.differIn(others, Identifier.isPayee) }
 
 func (ps Parties) differIn(others Parties, isCompared func(Identifier) bool) bool {
+	if slices.Equal(ps, others) {
+		return false
+	}
 	for _, a := range ps {
 		if !isCompared(a) || slices.Contains(others, a) {
 			continue
@@ -100,7 +103,7 @@ func (ps Parties) fingerprint() (sum uint64) {
 
 // union modifies neither argument.
 func (ps Parties) union(others Parties) Parties {
-	if len(ps) == 0 {
+	if len(ps) == 0 || slices.Equal(ps, others) {
 		return others
 	}
 	for _, id := range others {

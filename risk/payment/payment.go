@@ -38,8 +38,8 @@ type Payment[S any] struct {
 // payments without one.
 func (p *Payment[S]) IsCounted() bool { return len(p.Checks) > 0 }
 
-// AllChecks returns Checks and Others in a new slice.
-func (p *Payment[S]) AllChecks() []*Check[S] { return slices.Concat(p.Checks, p.Others) }
+// AllChecks returns Checks and Others. The caller must not change the slice.
+func (p *Payment[S]) AllChecks() []*Check[S] { return append(slices.Clip(p.Checks), p.Others...) }
 
 // First returns the first check, which has the payment's transaction id, currency and time.
 func (p *Payment[S]) First() *Check[S] {

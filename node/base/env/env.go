@@ -44,7 +44,7 @@ type Env struct {
 	DownSiblings *owndata.NodeSet
 	// FreeBytes returns the free space on the disk of the data directory, as of the last second. It may be nil.
 	FreeBytes func() int64
-	// Nodes returns the records of all nodes in the network, including this one.
+	// Nodes returns the records of all nodes in the network, including this one. They must not be changed.
 	Nodes func() ([]*risk.NodeRecord, error)
 	// Dial connects to a node. It fails if a different node answers at the address.
 	Dial func(*risk.NodeRecord) (grpc.ClientConnInterface, error)

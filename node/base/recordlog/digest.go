@@ -75,6 +75,12 @@ func (c *digestCache) load() *indexDigest {
 	return c.digest.Load()
 }
 
+// rulesOut reports whether there is a digest, and the segment certainly lacks the key.
+func (c *digestCache) rulesOut(key uint64) bool {
+	digest := c.load()
+	return digest != nil && !digest.mayContain(key)
+}
+
 // recordSearch counts a search without a digest, and builds the digest when it is due.
 func (c *digestCache) recordSearch(x *indexFile) error {
 	if c.searches.Add(1) != int64(x.pages()/pagesPerSearch+1) {

@@ -14,15 +14,32 @@ type block struct {
 	oldest, newest int64
 }
 
-// index is the in-memory index of one segment. The slices keys and starts are append-only, so a
-// snapshot taken under the log's lock can be read without the lock.
+// index is the in-memory index of one segment.
 type index struct {
 	summary
-	keys      []uint64
-	starts    []uint32 // starts[i] is the offset of the record with keys[i]
-	blocks    []block
-	lastBlock []block   // in a snapshot, a copy of the only block that can still change
-	keyTable  *keyTable // nil until the first snapshot
+	keyList
+	// secondKeys repeats the second key of each record. It is much shorter, so a search in it stays in the CPU's cache.
+	secondKeys keyList
+	blocks     []block
+	lastBlock  []block // in a snapshot, a copy of the only block that can still change
+}
+
+// keyList is append-only, so a snapshot taken under the log's lock can be read without the lock.
+type keyList struct {
+	keys     []uint64
+	starts   []uint32  // starts[i] is the offset of the record with keys[i]
+	keyTable *keyTable // nil until the first snapshot
+}
+
+func (x *keyList) addKey(key uint64, start int64) {
+	if key != 0 {
+		x.keys, x.starts = append(x.keys, key), append(x.starts, uint32(start))
+	}
+}
+
+// emptied returns an empty list with room for as many keys.
+func (x *keyList) emptied() keyList {
+	return keyList{keys: make([]uint64, 0, len(x.keys)), starts: make([]uint32, 0, len(x.keys))}
 }
 
 // summary holds the number and the time range of a segment's records.
@@ -38,9 +55,10 @@ func (x *index) add(start, end int64, timestamp int64, keys []uint64) {
 	x.records++
 	x.oldest, x.newest = min(x.oldest, timestamp), max(x.newest, timestamp)
 	for _, key := range keys {
-		if key != 0 {
-			x.keys, x.starts = append(x.keys, key), append(x.starts, uint32(start))
-		}
+		x.addKey(key, start)
+	}
+	if len(keys) > 1 {
+		x.secondKeys.addKey(keys[1], start)
 	}
 	if n := len(x.blocks); n == 0 || start-int64(x.blocks[n-1].start) >= blockBytes {
 		x.blocks = append(x.blocks, block{start: uint32(start), oldest: timestamp, newest: timestamp})
@@ -52,7 +70,7 @@ func (x *index) add(start, end int64, timestamp int64, keys []uint64) {
 // snapshot returns a copy that can be read while records are added.
 func (x *index) snapshot() *index {
 	if x.keyTable == nil {
-		x.keyTable = &keyTable{}
+		x.keyTable, x.secondKeys.keyTable = &keyTable{}, &keyTable{}
 	}
 	copied := *x
 	if n := len(x.blocks); n > 0 {
@@ -62,7 +80,7 @@ func (x *index) snapshot() *index {
 }
 
 // find returns the offsets of the records with a key, in ascending order.
-func (x *index) find(key uint64) ([]uint32, error) {
+func (x *keyList) find(key uint64) ([]uint32, error) {
 	var offsets []uint32
 	insertedCount := 0
 	if x.keyTable != nil {

@@ -46,7 +46,7 @@ func (t *keyTable) find(keys []uint64, key uint64) (indexes []uint32, insertedCo
 // add inserts the keys that are not in the table yet.
 func (t *keyTable) add(keys []uint64) {
 	if len(keys) > len(t.buckets) {
-		t.buckets, t.previous = make([]uint32, 1<<bits.Len(uint(len(keys)))), t.previous[:0]
+		t.buckets, t.previous = make([]uint32, 1<<bits.Len(uint(cap(keys)))), t.previous[:0]
 	}
 	t.totalCost += insertCost * (len(keys) - len(t.previous))
 	t.previous = slices.Grow(t.previous, len(keys)-len(t.previous))

@@ -37,7 +37,7 @@ type segment struct {
 type segmentFlags struct {
 	damaged atomic.Bool // the damage has been reported
 	removed atomic.Bool // the log removed the file, so its absence is not an error
-	digests digestCache // only a Finder uses it
+	digests digestCache
 	traits  blockTraits
 	// partialIndex is an index that was built despite read errors. It is never saved, so that the next
 	// start finds the skipped records if they are readable again.

@@ -27,6 +27,7 @@ type queue struct {
 	chunkCount int // number of chunks in memory
 	lost       uint64
 	closed     bool
+	keys       keyBits
 }
 
 func newQueue(bytes int) *queue {
@@ -48,6 +49,10 @@ func (q *queue) add(timestamp int64, keys [2]uint64, data []byte) bool {
 	}
 	q.chunk = q.chunk[:begin+frameLength]
 	encodeFrame(q.chunk[begin:], timestamp, keys, data)
+	for _, key := range keys {
+		word, mask := q.keys.bitOf(key)
+		*word |= mask
+	}
 	wasEmpty := begin == 0 && len(q.full) == 0
 	rest := q.chunk[len(q.chunk):cap(q.chunk)]
 	q.mu.Unlock()
@@ -94,7 +99,7 @@ func (q *queue) takeChunks(dst [][]byte) [][]byte {
 	q.full = q.full[:0]
 	if len(q.chunk) > 0 {
 		dst = append(dst, q.chunk)
-		q.chunk = nil
+		q.chunk, q.keys = nil, keyBits{}
 	}
 	return dst
 }
@@ -140,20 +145,17 @@ func (q *queue) close() {
 	q.closed = true
 }
 
-// maxScannedBytes is the length up to which scanning the queue for a key costs less than writing it.
-const maxScannedBytes = 16 << 10
+// keyBits has a bit for each queued key. A few hundred keys leave nearly all bits clear.
+type keyBits [1024]uint64
 
-// mayHave reports whether a queued record may have the key. If hasMoreKeys is set, any record may.
-func (q *queue) mayHave(key uint64, hasMoreKeys bool) bool {
+func (b *keyBits) bitOf(key uint64) (word *uint64, mask uint64) {
+	return &b[key/64%uint64(len(b))], 1 << (key % 64)
+}
+
+// mayHave reports whether a queued record may have the key. If mayBeDerived is set, any record may.
+func (q *queue) mayHave(key uint64, mayBeDerived bool) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if len(q.full) > 0 || len(q.chunk) > maxScannedBytes {
-		return true
-	}
-	for frames := q.chunk; len(frames) > 0; frames = frames[frameBytes(frames):] {
-		if keys := readHeader(frames).keys; hasMoreKeys || keys[0] == key || keys[1] == key {
-			return true
-		}
-	}
-	return false
+	word, mask := q.keys.bitOf(key)
+	return mayBeDerived || *word&mask != 0
 }

@@ -30,32 +30,14 @@ func (l *Log) Find(ctx context.Context, key uint64, yield func(p Position, timeM
 // FindBetween is like [Log.Find], but only for records with from <= timeMillis < to. It is faster,
 // because it skips segments outside that range.
 func (l *Log) FindBetween(ctx context.Context, key uint64, from, to int64, yield func(p Position, timeMillis int64, data []byte) bool) error {
-	if key == 0 {
-		return nil
-	}
-	now := l.opts.Now().UnixMilli()
-	from = max(from, l.cutoffAt(now))
-	if err := l.flushFor(key); errors.Is(err, os.ErrClosed) {
-		return err // other errors have already been logged
-	}
-	newest, recentSince := l.end().segment(), now-recentPeriod.Milliseconds()
-	return l.eachWrittenSegment(ctx, from, to, func(s *segment) (bool, error) {
-		starts, err := l.findStarts(s, key, s.number+recentSegments >= newest || s.newest >= recentSince)
-		if err != nil || len(starts) == 0 {
-			return true, err
-		}
-		r, err := l.borrowReader(s)
-		if err != nil {
-			return true, err
-		}
-		defer l.returnReader(r)
+	from = max(from, l.retentionCutoff())
+	return l.searchIndexes(ctx, key, false, from, to, func(s *segment, f *segmentFiles, starts []uint32) (bool, error) {
 		for _, start := range slices.Backward(starts) {
-			rec, ok := r.record(int64(start))
-			if !ok || !slices.Contains(rec.keys[:], key) && !slices.Contains(l.opts.appendKeys(nil, rec.keys, rec.data), key) {
-				l.reportDamage(s.segmentFlags, s.number, lostBytesError(max(headerBytes, rec.end-int64(start))))
-				continue
+			rec, ok, err := l.readRecord(s, f, key, start)
+			if err != nil {
+				return true, err
 			}
-			if from <= rec.timeMillis && rec.timeMillis < to && !yield(newPosition(s.number, rec.start), rec.timeMillis, rec.data) {
+			if ok && from <= rec.timeMillis && rec.timeMillis < to && !yield(newPosition(s.number, rec.start), rec.timeMillis, rec.data) {
 				return false, nil
 			}
 			if err := ctx.Err(); err != nil {
@@ -64,6 +46,18 @@ func (l *Log) FindBetween(ctx context.Context, key uint64, from, to int64, yield
 		}
 		return true, nil
 	})
+}
+
+// AppendPositions appends the positions of the records with a second key, from a time on, and perhaps of a few
+// others. It reads only indexes, but first passes those records to the operating system.
+func (l *Log) AppendPositions(ctx context.Context, positions []Position, key uint64, from int64) ([]Position, error) {
+	err := l.searchIndexes(ctx, key, true, from, math.MaxInt64, func(s *segment, _ *segmentFiles, starts []uint32) (bool, error) {
+		for _, start := range starts {
+			positions = append(positions, newPosition(s.number, int64(start)))
+		}
+		return true, nil
+	})
+	return positions, err
 }
 
 // Scan is like [Log.Find], but selects records by time instead of by key: from <= timeMillis < to.
@@ -148,13 +142,13 @@ func (l *Log) eachSegment(ctx context.Context, from, to int64, visit func(*segme
 	if err := l.Flush(); errors.Is(err, os.ErrClosed) {
 		return err // other errors have already been logged
 	}
-	return l.eachWrittenSegment(ctx, from, to, visit)
+	return visitSegments(ctx, l.segmentsSince(from), from, to, visit)
 }
 
-// eachWrittenSegment is like eachSegment, but leaves out the queued records.
-func (l *Log) eachWrittenSegment(ctx context.Context, from, to int64, visit func(*segment) (bool, error)) error {
+// visitSegments is like eachSegment, for the given segments.
+func visitSegments(ctx context.Context, segments []*segment, from, to int64, visit func(*segment) (bool, error)) error {
 	var visitErr error
-	for _, s := range slices.Backward(l.segmentsSince(from)) {
+	for _, s := range slices.Backward(segments) {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
@@ -172,17 +166,20 @@ func (l *Log) eachWrittenSegment(ctx context.Context, from, to int64, visit func
 	return visitErr
 }
 
-// allSegments returns the sealed segments, followed by the open segment.
+// allSegments returns the sealed segments, followed by the open segment. The caller must not change the slice.
 func (l *Log) allSegments() []*segment {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.withOpenSegment(l.sealed)
+	return l.snapshot()
 }
 
-// withOpenSegment requires l.mu.
-func (l *Log) withOpenSegment(sealed []*segment) []*segment {
-	openSegment := &segment{number: l.number, size: l.size, indexBytes: l.index.fileBytes(), summary: l.index.summary, segmentFlags: l.segmentFlags, index: l.index.snapshot()}
-	return append(slices.Clip(sealed), openSegment)
+// snapshot is allSegments for a caller that holds l.mu. The searches between two writes share one.
+func (l *Log) snapshot() []*segment {
+	if last := len(l.lastSnapshot) - 1; last != len(l.sealed) || l.lastSnapshot[last].number != l.number || l.lastSnapshot[last].size != l.size {
+		open := &segment{number: l.number, size: l.size, indexBytes: l.index.fileBytes(), summary: l.index.summary, segmentFlags: l.segmentFlags, index: l.index.snapshot()}
+		l.lastSnapshot = append(slices.Clip(l.sealed), open)
+	}
+	return l.lastSnapshot
 }
 
 // withIndex calls fn with the index of a segment. It rebuilds a missing or damaged index first.

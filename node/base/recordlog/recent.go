@@ -1,6 +1,8 @@
 package recordlog
 
 import (
+	"context"
+	"errors"
 	"math"
 	"os"
 	"slices"
@@ -39,65 +41,55 @@ func (l *Log) segmentsSince(from int64) []*segment {
 		l.newestSoFar = append(l.newestSoFar, max(before, l.sealed[i].newest))
 	}
 	first, _ := slices.BinarySearch(l.newestSoFar, from)
-	if l.index.records == 0 {
-		return l.sealed[first:]
-	}
-	return l.withOpenSegment(l.sealed[first:])
+	return l.snapshot()[first:]
 }
 
-// findStarts returns the offsets of a segment's records with a key.
-func (l *Log) findStarts(s *segment, key uint64, isRecent bool) (starts []uint32, err error) {
-	if isRecent && s.index == nil {
-		if digest := s.digests.load(); digest != nil && !digest.mayContain(key) {
-			return nil, nil
-		}
+// searchIndexes calls visit with the offsets of the records with a key, for each segment that overlaps a time range
+// and has any, newest first. If isSecond is set, it may skip the records that have the key in another place.
+func (l *Log) searchIndexes(
+	ctx context.Context, key uint64, isSecond bool, from, to int64, visit func(*segment, *segmentFiles, []uint32) (bool, error),
+) error {
+	if key == 0 {
+		return nil
 	}
-	err = l.withIndex(s, func(x segmentIndex) (err error) {
-		if file, isFile := x.(*indexFile); isFile && isRecent {
-			if digest := s.digests.load(); digest != nil {
-				starts, err = digest.find(file, key)
-				return err
-			}
-			if err := s.digests.recordSearch(file); err != nil {
-				return err
-			}
+	if err := l.flushFor(key, !isSecond && l.opts.MoreKeys != nil); errors.Is(err, os.ErrClosed) {
+		return err // other errors have already been logged
+	}
+	segments := l.segmentsSince(from)
+	newest, recentSince := segments[len(segments)-1].number, int64(math.MaxInt64)
+	if segments[0].number+recentSegments < newest { // reading the clock costs as much as searching a few segments
+		recentSince = l.opts.Now().Add(-recentPeriod).UnixMilli()
+	}
+	return visitSegments(ctx, segments, from, to, func(s *segment) (bool, error) {
+		isRecent := s.number+recentSegments >= newest || s.newest >= recentSince
+		if isRecent && s.digests.rulesOut(key) {
+			return true, nil
 		}
-		starts, err = x.find(key)
-		return err
+		files := l.borrowFiles(s)
+		defer l.returnFiles(files)
+		var starts []uint32
+		var err error
+		if isSecond && s.index != nil {
+			starts, err = s.index.secondKeys.find(key)
+		} else {
+			starts, err = l.findStarts(s, files, key, isRecent)
+		}
+		if err != nil || len(starts) == 0 {
+			return true, err
+		}
+		return visit(s, files, starts)
 	})
-	return starts, err
 }
 
 // flushFor is like Flush, but skips the write if no queued record has the key.
-func (l *Log) flushFor(key uint64) error {
+func (l *Log) flushFor(key uint64, mayBeDerived bool) error {
 	l.writeMu.Lock()
 	defer l.writeMu.Unlock()
 	switch {
 	case l.closed:
 		return os.ErrClosed
-	case l.queue.mayHave(key, l.opts.MoreKeys != nil):
+	case l.queue.mayHave(key, mayBeDerived):
 		return l.flush()
 	}
 	return nil
-}
-
-// borrowReader is like openReader, but reuses the reader of the last search if that was in the same segment.
-func (l *Log) borrowReader(s *segment) (r *segmentReader, err error) {
-	if r = l.idleReader.Swap(nil); r == nil || r.number != s.number {
-		closeReader(r)
-		if r, err = l.openReader(s); err != nil {
-			return nil, err
-		}
-	}
-	r.reader = reader{from: r.file, number: s.number, size: s.size, readAhead: recordReadAhead, data: r.data[:0]}
-	return r, nil
-}
-
-// returnReader keeps r for the next search, and closes the reader that it replaces. r may be nil.
-func (l *Log) returnReader(r *segmentReader) { closeReader(l.idleReader.Swap(r)) }
-
-func closeReader(r *segmentReader) {
-	if r != nil {
-		_ = r.file.Close() // it was only read
-	}
 }

@@ -48,7 +48,7 @@ func TestRemovedSegmentIsNotKeptOpen(t *testing.T) {
 	l.Append(1, [2]uint64{1 << 60, 0}, []byte("a"))
 	find(t, l, 1<<60)
 	fill(t, l, 2, 5_000)
-	if err := l.Flush(); err != nil || !l.Stats().HasRemoved || l.idleReader.Load() != nil {
-		t.Errorf("removed: %v; still open: %v (%v)", l.Stats().HasRemoved, l.idleReader.Load() != nil, err)
+	if err := l.Flush(); err != nil || !l.Stats().HasRemoved || l.idleFiles[1].Load() != nil {
+		t.Errorf("removed: %v; still open: %v (%v)", l.Stats().HasRemoved, l.idleFiles[1].Load() != nil, err)
 	}
 }

@@ -25,6 +25,9 @@ type Options struct {
 	// MoreKeys, if not nil, appends further keys of a record, which it derives from the data. They are only
 	// in the index, and [Segment.Find] finds them.
 	MoreKeys func(keys []uint64, data []byte) []uint64
+	// OnWrite, if not nil, receives each record once it is written, and before a search can find it. The data is
+	// valid until it returns.
+	OnWrite func(p Position, keys [2]uint64, data []byte)
 	// MaxBytes is the approximate limit of the log's disk usage. At the limit, the oldest segment is
 	// removed. Zero means no limit.
 	MaxBytes int64
@@ -107,7 +110,7 @@ type Log struct {
 	isHistorySaved  bool
 	savedRemovedEnd Position
 
-	idleReader atomic.Pointer[segmentReader] // see borrowReader
+	idleFiles [idleSegments]atomic.Pointer[segmentFiles] // by the segment's number
 
 	reindexMu sync.Mutex // held while a read rebuilds an index
 
@@ -123,7 +126,8 @@ type Log struct {
 	removedEnd   Position
 	removedUntil int64 // time of the newest record that was removed; zero if unknown
 	// newestSoFar caches, for each sealed segment, the newest time in it or before it.
-	newestSoFar []int64
+	newestSoFar  []int64
+	lastSnapshot []*segment
 	*segmentFlags
 }
 
@@ -303,7 +307,7 @@ func (l *Log) Close() error {
 
 func (l *Log) closeFiles() (err error) {
 	l.closed = true
-	l.returnReader(nil)
+	l.closeIdleFiles()
 	if l.file != nil {
 		err = errors.Join(err, l.file.Close())
 	}

@@ -128,6 +128,10 @@ func (l *Log) writeRecords(frames []byte) error {
 		l.needsTruncate = true
 		return err
 	}
+	for n := 0; l.opts.OnWrite != nil && n < len(frames); n += frameBytes(frames[n:]) {
+		frame := frames[n:][:frameBytes(frames[n:])]
+		l.opts.OnWrite(newPosition(l.number, l.size+int64(n)), readHeader(frame).keys, frame[headerBytes:])
+	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.written += int64(len(frames) + len(l.keys)*entryBytes)
@@ -186,11 +190,11 @@ func (l *Log) seal() {
 	}
 	l.file = nil
 	sealedSegment := &segment{number: l.number, size: l.size, indexBytes: l.index.fileBytes(), summary: l.index.summary, segmentFlags: l.segmentFlags}
-	entries := len(l.index.keys)
+	next := index{keyList: l.index.emptied(), secondKeys: l.index.secondKeys.emptied()}
 	l.mu.Lock()
 	l.sealed = append(slices.Clip(l.sealed), sealedSegment)
 	l.number, l.size, l.segmentFlags = l.number+1, 0, &segmentFlags{}
-	l.index = index{keys: make([]uint64, 0, entries), starts: make([]uint32, 0, entries)}
+	l.index = next
 	l.mu.Unlock()
 	if err := l.prepareFile(); err != nil {
 		l.saveError(err) // the next write tries again
@@ -220,6 +224,7 @@ func (l *Log) maintain() {
 	for _, s := range l.sealed {
 		s.digests.freeIfIdle()
 	}
+	l.closeIdleFiles()
 	cutoff := l.removalCutoff()
 	for _, s := range l.sealed {
 		if s.newest < cutoff && l.canRemove(s) {
@@ -314,7 +319,7 @@ func (l *Log) remove(s *segment) error {
 			return err
 		}
 	}
-	l.returnReader(nil) // an open file would keep its space
+	l.closeIdleFiles() // an open file would keep its space
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.sealed = slices.DeleteFunc(slices.Clone(l.sealed), func(other *segment) bool { return other == s })

@@ -66,24 +66,21 @@ func (checks *IdentityChecks) cancelForPayments(p *verification.Payment) (change
 	return changes, hadValidCheck, err
 }
 
+// Records returns the present records without waiting for the lock, which is held during a sync. They may lack an
+// identity check that is still being written. That call has not returned yet, so it counts as the later one.
+func (checks *IdentityChecks) Records() verification.Records {
+	return recordsOf(checks.currentSet(), checks.Now().UnixMilli())
+}
+
 // ApplyOutcomes ends the identity checks of approved payments, and those of payers and devices that took part in
 // a fraud. It writes to the disk at most once.
 func (checks *IdentityChecks) ApplyOutcomes(ctx context.Context, outcomes []verification.Outcome) {
-	// Most approvals change nothing, so they do not wait for the lock, which is held during a sync. They may miss an
-	// identity check that is still being written. That call has not returned yet, so it counts as the later one.
-	known := recordsOf(checks.currentSet(), checks.Now().UnixMilli())
-	var effective []verification.Outcome
-	for _, o := range outcomes {
-		if known.HasEffect(o) {
-			effective = append(effective, o)
-		}
-	}
-	if len(effective) == 0 || !checks.tracksPayments() {
+	if !slices.ContainsFunc(outcomes, checks.Records().HasEffect) || !checks.tracksPayments() {
 		return
 	}
 	changes, err := checks.changeRecords(func(r verification.Records) (all []verification.Change) {
-		for i := range effective {
-			all = append(all, r.Apply(&effective[i])...)
+		for i := range outcomes {
+			all = append(all, r.Apply(&outcomes[i])...)
 		}
 		return all
 	})

@@ -37,11 +37,18 @@ type Service struct {
 	Archive  *decisions.Archive // nil if this node keeps no decisions
 	Checks   *checklog.Log      // nil if the journal is off
 
-	logs    *decisions.Logs // nil if both Archive and Checks are
-	options *decisions.Options
-	keys    *serving.Keys
-	feed    apiv1.FeedServer
+	logs     *decisions.Logs // nil if both Archive and Checks are
+	options  *decisions.Options
+	keys     *serving.Keys
+	feed     apiv1.FeedServer
+	searches sharedSearches
 }
+
+// The checks that await an outcome get a part of the memory. The largest part holds at least 60,000 checks.
+const (
+	unfinishedMemoryDivisor = 256
+	maxUnfinishedBytes      = 64 << 20
+)
 
 // Open opens the logs in the node's data directory. checkWritable returns an error while the node must not
 // write, for example because the disk is nearly full.
@@ -53,6 +60,7 @@ func Open(e *env.Env, checkWritable func() error, keys *serving.Keys) (*Service,
 	s.options = &decisions.Options{Logger: e.Log, Now: e.Now, TrustedTime: e.TrustedTime, Hold: checkWritable, Journal: s.Checks}
 	s.options.FreeBytes, s.options.Reserve = e.FreeBytes, e.Config.Disk.Reserve
 	s.options.Life = e.Life
+	s.options.UnfinishedBytes = int(min(system.Memory()/unfinishedMemoryDivisor, maxUnfinishedBytes))
 	keepsDecisions := c.Keep != 0 && c.Bytes != 0
 	if keepsDecisions {
 		s.options.Keep, s.options.KeepAllowed, s.options.Bytes = c.Keep, c.KeepAllowed, c.Bytes

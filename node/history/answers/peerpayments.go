@@ -4,15 +4,14 @@ import (
 	"context"
 	"slices"
 
+	"google.golang.org/grpc"
+
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/sys/loop"
 	"github.com/risknet/risknet/node/serving/checklog"
 	"github.com/risknet/risknet/node/serving/decisions"
 	"github.com/risknet/risknet/risk"
 )
-
-// maxOldPaymentsPerCall lets a sibling with thousands of files answer within SiblingTimeout.
-const maxOldPaymentsPerCall = 16
 
 // peerSearch collects the other nodes' answers for a list of outcomes.
 type peerSearch struct {
@@ -29,6 +28,7 @@ type peerSearch struct {
 type soughtPayment struct {
 	index  int
 	fromMs int64
+	isOld  bool // the search may have to read thousands of files
 }
 
 func (s *Service) newPeerSearch(siblings []*risk.NodeRecord, outcomes []*apiv1.PaymentOutcome, institution string) (*peerSearch, []soughtPayment) {
@@ -38,9 +38,11 @@ func (s *Service) newPeerSearch(siblings []*risk.NodeRecord, outcomes []*apiv1.P
 	}
 	search.found = decisions.PeerAnswers{Answers: make([][]*apiv1.Decision, len(outcomes)), Refunds: map[int][]*apiv1.Decision{}, Faults: map[int]string{}}
 	var sought []soughtPayment
+	now := s.Now().UnixMilli()
 	for i, o := range outcomes {
 		if o.TransactionId != "" {
-			sought = append(sought, soughtPayment{i, checklog.FirstSearchFrom(o, s.Now().UnixMilli())})
+			from := checklog.FirstSearchFrom(o, now)
+			sought = append(sought, soughtPayment{i, from, from <= 0})
 		}
 	}
 	return search, sought
@@ -49,7 +51,7 @@ func (s *Service) newPeerSearch(siblings []*risk.NodeRecord, outcomes []*apiv1.P
 // findPayments asks the other nodes for the answers with the outcomes' transaction ids.
 func (s *Service) findPayments(ctx context.Context, siblings []*risk.NodeRecord, outcomes []*apiv1.PaymentOutcome, institution string) (peerAnswers decisions.PeerAnswers, unreachable []string, err error) {
 	search, sought := s.newPeerSearch(siblings, outcomes, institution)
-	err = search.fetch(ctx, sought, maxBatchSize)
+	err = search.fetch(ctx, sought)
 	return search.found, search.unreachable, err
 }
 
@@ -59,13 +61,13 @@ func (s *Service) findPaymentsOfOutcomes(ctx context.Context, siblings []*risk.N
 	search, sought := s.newPeerSearch(siblings, outcomes, institution)
 	var recent, old []soughtPayment
 	for _, p := range sought {
-		if p.fromMs > 0 {
-			recent = append(recent, p)
-		} else {
+		if p.isOld {
 			old = append(old, p)
+		} else {
+			recent = append(recent, p)
 		}
 	}
-	if err := search.fetch(ctx, recent, maxBatchSize); err != nil {
+	if err := search.fetch(ctx, recent); err != nil {
 		return peerAnswers, nil, err
 	}
 	for _, p := range recent {
@@ -74,19 +76,22 @@ func (s *Service) findPaymentsOfOutcomes(ctx context.Context, siblings []*risk.N
 			from, isNeeded = s.Archive.SearchRecent(ctx, outcomes[p.index], institution, &search.found, p.index)
 		}
 		if isNeeded {
-			old = append(old, soughtPayment{p.index, from})
+			old = append(old, soughtPayment{p.index, from, true})
 		}
 	}
-	err = search.fetch(ctx, old, maxOldPaymentsPerCall)
+	err = search.fetch(ctx, old)
 	return search.found, search.unreachable, err
 }
 
-func (s *peerSearch) fetch(ctx context.Context, sought []soughtPayment, perCall int) error {
-	searchesAllFiles := func(p soughtPayment) bool { return p.fromMs <= 0 }
-	for batch := range loop.TimedChunks(sought, perCall, SiblingTimeout, searchesAllFiles) {
+func (s *peerSearch) fetch(ctx context.Context, sought []soughtPayment) error {
+	isOld := func(p soughtPayment) bool { return p.isOld }
+	for batch := range loop.TimedChunks(sought, maxBatchSize, SiblingTimeout, isOld) {
 		request := s.requestFor(batch)
-		responses, unreachable, err := callNodes(ctx, s.service, s.siblings, func(ctx context.Context, c apiv1.DecisionsClient) (*apiv1.FindPaymentsResponse, error) {
-			return c.FindPayments(ctx, request)
+		responses, unreachable, err := callConns(ctx, s.service, s.siblings, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.FindPaymentsResponse, error) {
+			if len(batch) == 1 && !batch[0].isOld {
+				return s.service.searches.find(ctx, conn, request)
+			}
+			return apiv1.NewDecisionsClient(conn).FindPayments(ctx, request)
 		})
 		s.unreachable = append(s.unreachable, unreachable...)
 		s.found.IsIncomplete = len(s.unreachable) > 0

@@ -195,13 +195,19 @@ const SiblingTimeout = 2 * time.Second
 // callNodes calls other nodes concurrently. It returns their responses and the names of the
 // unreachable nodes. It skips nodes that store no decisions, or lack the requested decision.
 func callNodes[Out any](ctx context.Context, s *Service, siblings []*risk.NodeRecord, call func(context.Context, apiv1.DecisionsClient) (Out, error)) (responses []Out, unreachable []string, err error) {
+	return callConns(ctx, s, siblings, func(ctx context.Context, conn grpc.ClientConnInterface) (Out, error) {
+		return call(ctx, apiv1.NewDecisionsClient(conn))
+	})
+}
+
+func callConns[Out any](ctx context.Context, s *Service, siblings []*risk.NodeRecord, call func(context.Context, grpc.ClientConnInterface) (Out, error)) (responses []Out, unreachable []string, err error) {
 	timeout := SiblingTimeout
 	if deadline, ok := ctx.Deadline(); ok { // leave time to return partial results
 		timeout = min(timeout, time.Until(deadline)*3/4)
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	results, errs := env.CallEach(s.Env, siblings, func(conn grpc.ClientConnInterface) (Out, error) { return call(ctx, apiv1.NewDecisionsClient(conn)) })
+	results, errs := env.CallEach(s.Env, siblings, func(conn grpc.ClientConnInterface) (Out, error) { return call(ctx, conn) })
 	for i, callErr := range errs {
 		switch status.Code(callErr) {
 		case codes.OK:

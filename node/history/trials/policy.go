@@ -96,6 +96,9 @@ func AppendSubjects(subjects []check.Subject, decision *apiv1.Decision) ([]check
 			return subjects, false
 		}
 		subject := check.Subject{Kind: kind, Role: role, IsName: s.NameOnly, IsPlaceholder: s.Placeholder}
+		if spare := subjects[len(subjects):cap(subjects)]; len(spare) > 0 {
+			subject.Asked = spare[0].Asked[:0]
+		}
 		for _, token := range s.Tokens {
 			parsed := risk.TokenLookup{Kind: kind, Scope: wire.ScopeOf(token.Scope), Epoch: risk.Epoch(token.Epoch)}
 			if token.Kind != "" {

@@ -1,6 +1,7 @@
 package checklog
 
 import (
+	"bytes"
 	"encoding/hex"
 	"errors"
 
@@ -16,17 +17,60 @@ var errMalformed = errors.New("the record is incomplete")
 
 // ReadDecision decodes a record that [IsFor] Decisions, LookUps or Refunds.
 func ReadDecision(record []byte) (*apiv1.Decision, error) {
-	subjects := make([]decodedSubject, record[countOffset])
-	d := &apiv1.Decision{Subjects: make([]*apiv1.Subject, 0, len(subjects))}
+	subjects, message := decodeSubjects(record)
+	return decodeDecision(record, subjects, message)
+}
+
+// A Decoder reads the checks of one payment. If they have the same subjects, their decisions share them.
+// The records must not change while it is in use.
+type Decoder struct {
+	encoded  []byte // the subjects of the last record
+	subjects []*apiv1.Subject
+}
+
+// ReadWithoutFacts is like [ReadDecision], but skips the facts, the evidence and the counters.
+func (r *Decoder) ReadWithoutFacts(record []byte) (*apiv1.Decision, error) {
+	message, isRepeat := bytes.CutPrefix(record[countOffset:], r.encoded)
+	if !isRepeat || r.encoded == nil {
+		r.subjects, message = decodeSubjects(record)
+		r.encoded = record[countOffset : len(record)-len(message)]
+	}
+	start := skipFields(message, 0, func(n protowire.Number) bool { return !isFactsField(n) })
+	return decodeDecision(record, r.subjects, message[:start], message[skipFields(message, start, isFactsField):])
+}
+
+// isFactsField has the numbers of the fields facts, evidence and counters, which a node writes one after the other.
+func isFactsField(n protowire.Number) bool { return n == 9 || n == 17 || n == 20 }
+
+// skipFields returns the offset of the next field that does not match, or is malformed.
+func skipFields(message []byte, offset int, matches func(protowire.Number) bool) int {
+	for {
+		number, _, size := protowire.ConsumeField(message[offset:])
+		if size < 0 || !matches(number) {
+			return offset
+		}
+		offset += size
+	}
+}
+
+// decodeSubjects also returns the message that follows the head, or nil.
+func decodeSubjects(record []byte) (subjects []*apiv1.Subject, message []byte) {
+	decoded := make([]decodedSubject, record[countOffset])
+	subjects = make([]*apiv1.Subject, 0, len(decoded))
 	var subject *decodedSubject
 	addSubject := func(s headSubject) {
-		subject = &subjects[len(d.Subjects)]
+		subject = &decoded[len(subjects)]
 		subject.Kind, subject.Role = s.Kind.String(), s.Role.String()
 		subject.NameOnly, subject.Placeholder = s.isName, s.isPlaceholder
-		d.Subjects = append(d.Subjects, &subject.Subject)
+		subjects = append(subjects, &subject.Subject)
 	}
-	addToken := func(lookup risk.TokenLookup) { subject.addToken(lookup) }
-	if err := decodeMessage(d, readSubjects(record, addSubject, addToken)); err != nil {
+	message = readSubjects(record, addSubject, func(lookup risk.TokenLookup) { subject.addToken(lookup) })
+	return subjects, message
+}
+
+func decodeDecision(record []byte, subjects []*apiv1.Subject, messageParts ...[]byte) (*apiv1.Decision, error) {
+	d := &apiv1.Decision{Subjects: subjects}
+	if err := decodeMessage(d, messageParts...); err != nil {
 		return nil, err
 	}
 	d.LookUp = IsFor(LookUps, record)
@@ -80,9 +124,11 @@ func (subject *decodedSubject) addToken(lookup risk.TokenLookup) {
 	subject.Tokens = append(subject.Tokens, &token.AskedToken)
 }
 
-func decodeMessage(d *apiv1.Decision, message []byte) error {
-	if err := d.UnmarshalVT(message); err != nil {
-		return err
+func decodeMessage(d *apiv1.Decision, parts ...[]byte) error {
+	for _, part := range parts {
+		if err := d.UnmarshalVT(part); err != nil {
+			return err
+		}
 	}
 	if d.Payment == nil || d.Answer == nil {
 		return errMalformed

@@ -18,8 +18,10 @@ const (
 
 // EncodeOutcome returns the record of an institution's outcome.
 func EncodeOutcome(o *apiv1.PaymentOutcome, institution string) ([]byte, error) {
-	message, err := o.MarshalVT()
-	record := append([]byte{outcomeKind}, message...)
+	size := 1 + o.SizeVT()
+	record := make([]byte, size, size+protowire.SizeTag(institutionField)+protowire.SizeBytes(len(institution)))
+	record[0] = outcomeKind
+	_, err := o.MarshalToSizedBufferVT(record[1:])
 	return appendText(record, institutionField, institution), err
 }
 

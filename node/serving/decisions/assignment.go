@@ -69,7 +69,7 @@ func refuseAmbiguousRepeat(o *apiv1.PaymentOutcome, chosen *stored.Payment, cand
 func assignToDecision(o *apiv1.PaymentOutcome, d *apiv1.Decision, withSameID []*apiv1.Decision) assignment {
 	p := stored.PaymentOf(d, withSameID)
 	to := payment.Assign([]*stored.Payment{p}, stored.OutcomeOf(o))
-	to.Checks = slices.DeleteFunc(p.AllChecks(), func(c *stored.Check) bool { return c.Source != d })
+	to.Checks = filter(p.AllChecks(), func(c *stored.Check) bool { return c.Source == d })
 	return to
 }
 
@@ -79,6 +79,10 @@ func findCandidates(o *apiv1.PaymentOutcome, answers []*apiv1.Decision) ([]*stor
 	if err != nil {
 		return nil, err
 	}
+	payments := stored.GroupAll(answers)
+	if len(payments) == 1 && len(selected) == len(answers) && !isAmbiguous {
+		return payments, nil
+	}
 	hasAnswer := func(matches func(*apiv1.Decision) bool) func(*stored.Payment) bool {
 		return func(p *stored.Payment) bool {
 			return slices.ContainsFunc(stored.Decisions(p.Checks, p.Others), matches)
@@ -87,7 +91,7 @@ func findCandidates(o *apiv1.PaymentOutcome, answers []*apiv1.Decision) ([]*stor
 	isSelected := hasAnswer(func(d *apiv1.Decision) bool { return slices.Contains(selected, d) })
 	isContradicted := hasAnswer(func(d *apiv1.Decision) bool { return contradicts(o, d) })
 
-	candidates := filter(stored.GroupAll(answers), isSelected)
+	candidates := filter(payments, isSelected)
 	candidates = prefer(candidates, func(p *stored.Payment) bool { return !isContradicted(p) })
 	if isAmbiguous {
 		candidates = onlyApproved(o, candidates)

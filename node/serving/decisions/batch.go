@@ -147,7 +147,7 @@ func (b *outcomeBatch) apply(ctx context.Context, r *outcomeReport, result *Outc
 	}
 	b.archive.updateCounters(r)
 	// The outcome is stored, so its copy must not depend on whether the caller still waits.
-	err := b.archive.logs.keepPayment(context.WithoutCancel(ctx), r, now)
+	err := b.archive.keepPayment(context.WithoutCancel(ctx), r, now)
 	if err != nil {
 		result.Decisions = 0
 	}
@@ -160,6 +160,7 @@ func (b *outcomeBatch) store(o *apiv1.PaymentOutcome, now int64) bool {
 	if err != nil {
 		return false
 	}
+	b.archive.logs.unfinished.finish(TransactionKey(o.TransactionId))
 	record, err := checklog.EncodeOutcome(o, b.institution)
 	return err == nil && b.archive.logs.Outcomes.Append(now, [2]uint64{id.Key(), resultKey(o.Result)}, record)
 }

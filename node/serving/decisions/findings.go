@@ -2,6 +2,7 @@ package decisions
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"math"
 	"slices"
@@ -87,8 +88,8 @@ func (l *Logs) shouldKeep(p *stored.Payment) bool {
 }
 
 // keepPayment copies this node's part of a payment with a finding. A repeated report completes a failed copy.
-func (l *Logs) keepPayment(ctx context.Context, r *outcomeReport, now int64) error {
-	if !l.shouldKeep(r.Payment) {
+func (a *Archive) keepPayment(ctx context.Context, r *outcomeReport, now int64) error {
+	if !a.logs.shouldKeep(r.Payment) {
 		return nil
 	}
 	for _, c := range filter(r.Payment.AllChecks(), r.isLocal) {
@@ -96,8 +97,12 @@ func (l *Logs) keepPayment(ctx context.Context, r *outcomeReport, now int64) err
 		if err != nil {
 			return err
 		}
+		withFacts, err := a.findOfAnyInstitution(ctx, id) // nil if only the finding describes the payment
+		if err != nil {
+			return err
+		}
 		isNewFinding := len(r.added) > 0 && r.result.IsFinding()
-		if err := l.copyRecords(ctx, id, c.Source, now, isNewFinding); err != nil {
+		if err := a.logs.copyRecords(ctx, id, cmp.Or(withFacts, c.Source), now, isNewFinding); err != nil {
 			return err
 		}
 	}

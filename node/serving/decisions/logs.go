@@ -34,6 +34,8 @@ type Options struct {
 	DiskSpace func() (free, size uint64, err error)
 	// TrustedTime, if not nil, delays the removal of old records while Now may be ahead.
 	TrustedTime *trustedtime.Clock
+	// UnfinishedBytes is the memory for the checks that await an outcome; see unfinished.go.
+	UnfinishedBytes int
 	// Life changes with each rebuild of the node.
 	Life uint64
 	// Journal, if not nil, wants the institution's checks too. If Keep is zero then, only the journal reads
@@ -56,6 +58,7 @@ type Logs struct {
 	copyLocks           *keyLocks   // by decision id; a pointer keeps Logs comparable
 	hasAllFrauds        atomic.Bool // Findings has every fraud and chargeback that Outcomes has
 
+	unfinished        *unfinishedChecks
 	growth            *growth
 	keep, keepAllowed time.Duration
 	journal           *checklog.Log // nil if the journal is off
@@ -65,6 +68,7 @@ type Logs struct {
 func Open(dir string, o Options) (*Logs, error) {
 	l := &Logs{keep: o.Keep, keepAllowed: cmp.Or(o.KeepAllowed, o.Keep), journal: o.Journal, copyLocks: &keyLocks{}, growth: newGrowth(&o)}
 	l.logger, l.routineFindingBytes = cmp.Or(o.Logger, slog.Default()), o.Bytes/8
+	l.unfinished = &unfinishedChecks{generationBytes: o.UnfinishedBytes / 2}
 	var err error
 	open := func(name string, options recordlog.Options) (log *recordlog.Log) {
 		if name != "allowed" {
@@ -78,13 +82,14 @@ func Open(dir string, o Options) (*Logs, error) {
 		}
 		return log
 	}
-	l.Advised = open("advised", o.LogOptions("advised"))
+	allowed, advised := o.LogOptions("allowed"), o.LogOptions("advised")
+	allowed.OnWrite, advised.OnWrite = l.unfinished.add, l.unfinished.addAdvised
+	l.Advised = open("advised", advised)
 	if l.keepsDecisions() {
 		l.Outcomes = open("outcomes", o.LogOptions("outcomes"))
 		l.Findings = open("findings", o.LogOptions("findings"))
 		l.Questions = open("questions", o.LogOptions("questions"))
 	}
-	allowed := o.LogOptions("allowed")
 	extraBytes, outcomeQuota := allowed.ExtraBytes, o.LogOptions("outcomes").MaxBytes
 	allowed.ExtraBytes = func() int64 { return extraBytes() + l.unusedBytes(outcomeQuota+l.growth.share.Load()) }
 	l.Allowed = open("allowed", allowed)

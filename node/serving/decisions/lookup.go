@@ -177,6 +177,18 @@ func (a *Archive) decodeDecision(record []byte) *apiv1.Decision {
 	return a.restoreFields(d)
 }
 
+// decodeWithoutFacts is like decodeDecision, but may leave out what only the rules have read.
+func (a *Archive) decodeWithoutFacts(decoder *checklog.Decoder, record []byte) *apiv1.Decision {
+	if !checklog.IsFor(checklog.Decisions, record) {
+		return a.decodeDecision(record)
+	}
+	d, err := decoder.ReadWithoutFacts(record)
+	if err != nil {
+		return nil
+	}
+	return a.restoreFields(d)
+}
+
 // decodeAnyCheck is like decodeDecision, but also decodes the record of a look-up or a refund.
 func (a *Archive) decodeAnyCheck(record []byte) *apiv1.Decision {
 	if !checklog.IsFor(checklog.LookUps|checklog.Refunds, record) {
@@ -194,7 +206,7 @@ func (a *Archive) restoreFields(d *apiv1.Decision) *apiv1.Decision {
 	if err != nil {
 		return nil
 	}
-	d.Id, d.AtMs, d.Node = id.String(), id.Time(), a.node
+	d.Id, d.AtMs, d.Node = d.Answer.DecisionId, id.Time(), a.node
 	return d
 }
 
@@ -250,6 +262,7 @@ type search struct {
 	next    string // cursor of the next page
 	err     error  // error from add
 
+	skipsFacts   bool
 	searchedFrom int64 // an answer just before this time was recorded under another token key
 	lastCopy     ID    // the decision that addCopiesOf has read last
 }
@@ -314,6 +327,9 @@ func (s *search) add(ctx context.Context, recordTime int64, record []byte) {
 func (s *search) decode(record []byte) *apiv1.Decision {
 	if s.req.WithRefunds && s.req.Outcome == "" && checklog.IsFor(checklog.Refunds, record) {
 		return s.archive.decodeAnyCheck(record)
+	}
+	if s.skipsFacts {
+		return s.archive.decodeWithoutFacts(new(checklog.Decoder), record)
 	}
 	return s.archive.decodeDecision(record)
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"runtime"
 	"slices"
 	"strings"
 
@@ -58,7 +59,10 @@ func (a *Archive) addOutcomes(ctx context.Context, d *apiv1.Decision) error {
 	if err != nil {
 		return err
 	}
-	records, err := a.logs.readRecords(ctx, id)
+	var records decisionRecords
+	if !a.logs.unfinished.has(d.Payment.GetTransactionId(), id) {
+		records, err = a.logs.readRecords(ctx, id)
+	}
 	d.Outcomes = records.outcomes()
 	d.OutcomesDeleted = d.Authorization() == nil && !d.OnlyFinding && d.AtMs < a.OutcomesSince()
 	return err
@@ -141,6 +145,7 @@ func (a *Archive) ReportWithPeers(ctx context.Context, outcomes []*apiv1.Payment
 			return nil, ctx.Err()
 		}
 	}
+	runtime.Gosched() // lets other callers add their outcomes, which then share the write
 	return results, a.logs.Outcomes.Flush()
 }
 

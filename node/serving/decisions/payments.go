@@ -3,6 +3,7 @@ package decisions
 import (
 	"cmp"
 	"context"
+	"math"
 	"slices"
 
 	"github.com/risknet/risknet/api/stored"
@@ -88,6 +89,7 @@ func (a *Archive) withOutcomes(ctx context.Context, answers []*apiv1.Decision, s
 }
 
 // findByTransaction returns the answers with a transaction id since from, within the last maxPaymentAgeMillis.
+// They may lack their facts.
 func (a *Archive) findByTransaction(ctx context.Context, transactionID, institution string, from int64) ([]*apiv1.Decision, error) {
 	answers, _, err := a.findWithRefunds(ctx, transactionID, institution, from)
 	return answers, err
@@ -98,11 +100,23 @@ func (a *Archive) findWithRefunds(ctx context.Context, transactionID, institutio
 	if token.IsMissingNumber(transactionID) {
 		return nil, nil, problem.Errorf("transaction_id: %q is a placeholder, so it does not identify a payment; specify the decision_id instead", transactionID)
 	}
-	f, err := ParseFilter(&apiv1.ListDecisionsRequest{TransactionId: transactionID, FromMs: max(from, a.now()-maxPaymentAgeMillis), WithRefunds: true}, institution)
+	from = max(from, a.now()-maxPaymentAgeMillis)
+	if answers, ok := a.findUnfinished(ctx, truncate(transactionID), institution, from); ok {
+		return answers, nil, nil
+	}
+	return a.searchTransaction(ctx, transactionID, institution, from, math.MaxInt64)
+}
+
+// searchTransaction is like findWithRefunds, but always reads the logs, and leaves out the answers from to on.
+func (a *Archive) searchTransaction(ctx context.Context, transactionID, institution string, from, to int64) (answers, refunds []*apiv1.Decision, err error) {
+	if from = max(from, a.now()-maxPaymentAgeMillis); from >= to {
+		return nil, nil, nil
+	}
+	f, err := ParseFilter(&apiv1.ListDecisionsRequest{TransactionId: transactionID, FromMs: from, ToMs: to, WithRefunds: true}, institution)
 	if err != nil {
 		return nil, nil, err
 	}
-	s := &search{Filter: f, archive: a, logs: []*recordlog.Log{a.logs.Advised, a.logs.Allowed}}
+	s := &search{Filter: f, archive: a, logs: []*recordlog.Log{a.logs.Advised, a.logs.Allowed}, skipsFacts: true}
 	isComplete, err := s.findByTransactionID(ctx)
 	if err == nil && !isComplete {
 		err = problem.Errorf("transaction_id: at least %d decisions have the transaction id %q, so it does not identify a payment; specify the decision_id instead", maxRecordsPerKey, transactionID)
@@ -139,6 +153,9 @@ func (a *Archive) noPaymentError(ctx context.Context, gaps gapReader, o *apiv1.P
 // maxFoundAnswers is the maximum number of answers that FindPayments returns, so that they fit into
 // one gRPC message. Most payments have one or two answers.
 const maxFoundAnswers = 20_000
+
+// PaymentsThatAlwaysFit is the number of transaction ids whose answers never exceed the limit of one call.
+const PaymentsThatAlwaysFit = maxFoundAnswers / maxRecordsPerKey
 
 // FindPayments returns this node's answers for the given transaction ids. Other nodes use them to
 // detect payments that share an id, and to find a payment's advice and outcomes.

@@ -27,7 +27,7 @@ func (r *outcomeReport) isSuperseded(c *stored.Check) bool {
 }
 
 func isSameSubject(a, b *apiv1.Subject) bool {
-	return a.Kind == b.Kind && a.Role == b.Role && slices.EqualFunc(a.Tokens, b.Tokens, func(a, b *apiv1.AskedToken) bool {
+	return a == b || a.Kind == b.Kind && a.Role == b.Role && slices.EqualFunc(a.Tokens, b.Tokens, func(a, b *apiv1.AskedToken) bool {
 		return a.Epoch == b.Epoch && bytes.Equal(a.Token, b.Token)
 	})
 }

@@ -18,16 +18,21 @@ import (
 func (b *outcomeBatch) findAnswersFor(ctx context.Context, o *apiv1.PaymentOutcome, peers []*apiv1.Decision) (local []*apiv1.Decision, from int64, err error) {
 	a, institution := b.archive, b.institution
 	from = checklog.FirstSearchFrom(o, a.now())
-	if found, isKnown := b.recent[o]; isKnown {
-		local, err = a.withOutcomes(ctx, found, o.Subjects)
-		return local, from, err
+	local, isKnown := b.recent[o]
+	if !isKnown {
+		local, err = a.findByTransaction(ctx, o.TransactionId, institution, from)
 	}
-	local, err = a.findWithOutcomes(ctx, o.TransactionId, institution, o.Subjects, from)
-	if err != nil || from <= 0 || hasWholePayment(o, slices.Concat(local, peers), from) {
-		return local, from, err
+	if err == nil && from > 0 && !hasWholePayment(o, slices.Concat(local, peers), from) {
+		var older []*apiv1.Decision
+		searchedFrom := from
+		from = a.secondSearchFrom(from)
+		older, _, err = a.searchTransaction(ctx, o.TransactionId, institution, from, searchedFrom)
+		local = append(local, older...)
 	}
-	from = a.secondSearchFrom(from)
-	local, err = a.findWithOutcomes(ctx, o.TransactionId, institution, o.Subjects, from)
+	if err != nil {
+		return nil, from, err
+	}
+	local, err = a.withOutcomes(ctx, local, o.Subjects)
 	return local, from, err
 }
 
@@ -46,7 +51,7 @@ func hasWholePayment(o *apiv1.PaymentOutcome, answers []*apiv1.Decision, from in
 			return false
 		}
 		if !isFound {
-			c := stored.CheckOf(d, d)
+			c := stored.WithoutParties(d, d)
 			isFound = c.IsPayment() && !c.IsPast
 		}
 	}
@@ -66,7 +71,7 @@ func (a *Archive) SearchRecent(ctx context.Context, o *apiv1.PaymentOutcome, ins
 	}
 	local, err := a.findByTransaction(ctx, o.TransactionId, institution, from) // recording the outcome reports the error
 	needsOlder = err == nil && !hasWholePayment(o, slices.Concat(local, peers.Of(i)), from)
-	if err == nil && !needsOlder && len(local) <= maxKeptAnswers {
+	if err == nil && (!needsOlder || len(local) > 0) && len(local) <= maxKeptAnswers {
 		if peers.recent == nil {
 			peers.recent = map[*apiv1.PaymentOutcome][]*apiv1.Decision{}
 		}

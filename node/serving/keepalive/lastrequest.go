@@ -23,6 +23,11 @@ func (l *lastRequest) remember(r *http.Request, head []byte) {
 	}
 }
 
+// hasSamePath reports whether data starts with the request's first line, or there is no request.
+func (l *lastRequest) hasSamePath(data []byte) bool {
+	return l.request == nil || bytes.HasPrefix(data, l.head[:bytes.IndexByte(l.head, '\n')+1])
+}
+
 // advance turns the request into the one at the start of data. If that needs the parser, advance forgets the request
 // and returns false.
 func (l *lastRequest) advance(data []byte) bool {
@@ -52,7 +57,10 @@ func (l *lastRequest) replaceValue(oldLine, line []byte) bool {
 	if name == nil || !bytes.Equal(name, oldName) {
 		return false
 	}
-	key := http.CanonicalHeaderKey(string(name))
+	key := "Content-Length"
+	if string(name) != key { // this comparison does not allocate
+		key = http.CanonicalHeaderKey(string(name))
+	}
 	values := l.request.Header[key] // the parser has removed Host
 	if len(values) != 1 || values[0] != string(oldValue) {
 		return false

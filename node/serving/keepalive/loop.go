@@ -38,6 +38,7 @@ type loop struct {
 	unparsed []byte // what in had buffered before the last request was parsed
 	body     body
 	last     lastRequest
+	other    lastRequest // the last one with another path, because checks and outcomes take turns
 	isIdle   atomic.Bool // it waits for a request
 
 	readDeadline, writeDeadline deadline
@@ -130,6 +131,9 @@ func (l *loop) interruptIfIdle() {
 // readSimpleRequest returns nil unless the whole header of a simple request has arrived. It never waits.
 // The request gets the context and the caller of first.
 func (l *loop) readSimpleRequest(first *http.Request) *http.Request {
+	if !l.last.hasSamePath(l.buffered()) {
+		l.last, l.other = l.other, l.last
+	}
 	if l.last.advance(l.buffered()) && l.hasShortBody(l.last.request) {
 		_, _ = l.in.Discard(len(l.last.head)) // cannot fail
 		return l.last.request
