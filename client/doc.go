@@ -32,4 +32,14 @@
 // tokens belong to one subject, so the state machine cannot itself transfer a suspension, complaint, cap or
 // exoneration. The importer therefore reports such a subject under its old token. When it does move a
 // listing, it lifts the old one with the reason "alone", which does not count as an error.
+//
+// # Limits of an import
+//
+//   - A subject has a separate listing for each combination of list, source (--origin) and code. It can have at
+//     most eight listings with the same code, including ended ones. While it is still listed, a further list's
+//     record then counts as unchanged.
+//   - A sync does not lift a case if the file has no column for one of the case's kinds of identifier, nor a
+//     termination.
+//   - If an interrupted import is repeated within 20 hours, one undo covers both runs. Their files must begin
+//     with the same three records, so different files can be undone separately.
 package client

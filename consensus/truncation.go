@@ -2,7 +2,8 @@ package consensus
 
 // This file makes up for two faults of raft-wal 0.4.0 when entries are deleted. It leaves a
 // truncated segment without an index, so the log cannot be read after a restart. And a deletion can
-// overtake the start of a new segment.
+// overtake the start of a new segment. Version 0.4.0 also mishandles a write after a failed write,
+// which a node never attempts. Its file format is that of 0.4.2.
 
 import (
 	"encoding/binary"

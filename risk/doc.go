@@ -79,4 +79,11 @@
 //     import appeared in a later import too.
 //   - A new table of maximum lifetimes applies only to new reports, so a mistake in it cannot end a listing.
 //   - A suspended institution's listings remain, because the fraud that it reported still happened.
+//
+// # Prepaid funds
+//
+// One source's report of danger to prepaid funds delays settlement for 72 hours. A renewal or a new report does
+// not restart the delay. If the subject is protected or has an exception, only an authority's report causes a
+// delay. A complaint ends the delay if the reporter's response is overdue, or if the hub makes the advice
+// milder.
 package risk

@@ -3,7 +3,12 @@
 //	go build ./cmd/risknet && go run ./bench/sharing ./risknet SETS APRIL MAY JUNE JULY
 //
 // The folder SETS has the public payments, and the four files those of the Fraud Detection Handbook.
-// The page says how to get them.
+// Copies are on GitHub, in Zaehyeon2/FDGNN-Fraud-Address-Detection-on-Ethereum-using-Graph-Neural-Network,
+// denis-james/Credit-C-Fraud, benhe119/Cyber-Data-Analytics-1 and offujimori/CloudWalk-Case. For ethereum, join
+// the successful incoming transfers into one file, with the payee's label in the column phishing. The
+// Handbook's payments are in Fraud-Detection-Handbook/simulated-data-raw; join the days of each month into a
+// CSV file.
+//
 // The raw results go to bench/sharing/results.json.
 package main
 

@@ -21,6 +21,19 @@ const (
 	fullHistoryDays = 28
 )
 
+// The generated payments:
+//
+//   - For 36 days, 3,000 payers buy at 200 honest merchants. One fake shop opens each day, and operates for
+//     four days.
+//   - Half of the scam victims never complain. All other frauds are discovered after 12 to 36 hours.
+//   - Each day, ten stolen accounts pay twice at honest merchants, and ten payers dispute a genuine purchase
+//     (friendly fraud).
+//   - The dispute rate is thus 1.2% at honest merchants, and 45% at fake shops. Every institution starts
+//     without history, and runs decision report each hour on its own payers' frauds.
+//
+// The false positives come from institutions that have seen only a few of a merchant's payers. One victim among
+// three payers is enough for a weak report, and two such reports lead to step_up. Witnesses release the
+// merchant, but it takes at least eleven, and they testify only in their next run.
 var (
 	generatedWorld = demostory.World{Seed: 1, FalseShopDays: 4, StolenAccountsPerDay: 10, FriendlyFraudsPerDay: 10}
 	generatedStart = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)

@@ -12,4 +12,8 @@
 // brake with invented accounts or devices.
 //
 // [DayCounter] holds the counts of one day. It uses no clock and does no I/O.
+//
+// A braked rule that is new is turned off, and the node then also restores the rules that the new set removed.
+// For an institution's own rules, all changes of the last 24 hours count together, under the highest limit that
+// any of them has set. If a change adds rules, its own limit is added to that one.
 package brake

@@ -1,4 +1,17 @@
 // Package frauds turns an institution's confirmed frauds into reports of the subjects behind them.
+//
+// # How payers are counted
+//
+//   - The 28 days end now, or 14 days after the newest fraud if that is earlier.
+//   - A payer identifier is ignored if ten or more cards share it, such as a terminal's default phone number.
+//   - A device identifies a payer only if nothing else does, and an IP address never does.
+//   - A payment without a payer identifier counts as an additional payer.
+//   - A new payee's threshold needs history from a week before its first payer.
+//   - A merchant counts as a location if the check also included a terminal or store, or had the channel pos.
+//
+// Testimony ends 28 days after its payment, or when the witness accuses the payee. If witnesses outnumber the
+// victims and the other accusers, a run turns its own tier 2 report into a weak one, unless it has five or more
+// victims.
 package frauds
 
 import (

@@ -1,6 +1,3 @@
-// Package listfile reads blacklists and payments from files. It detects the encoding and layout of text files
-// and spreadsheets, and returns their rows in a normalised form. It also interprets cells, such as
-// placeholders and transaction types.
 package listfile
 
 import (

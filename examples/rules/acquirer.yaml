@@ -1,5 +1,6 @@
 # Fifteen usual rules of a Chinese acquirer, as an own rule set: see docs/integrate/china.md.
 # Amounts are in fen. Thresholds, categories and card prefixes are examples; replace them with yours.
+# To make the card-… rules cover wallets too, replace "card." with "payer." in them.
 name: acquirer
 utc_offset: "+08:00"
 on_error: {pre: step_up, in: step_up, post: observe}

@@ -1,6 +1,16 @@
 // Package fields describes each field of a message: its JSON name, its English and Chinese labels,
 // and how it is displayed and parsed. The command line, the console, and file import and export
 // share these descriptions.
+//
+// # Adding a field to a hold or a warning
+//
+//  1. In api/risknet/v1/partners.proto, add the field to the request, the signed message and the message that
+//     is displayed.
+//  2. In package api/partner, validate the field in Validate(), and map it in HoldOf() or WarningOf(). In
+//     node/tasks/partners, copy the field from the request into the signed message.
+//  3. In package jobs/fields, add one row for the displayed message and one for the form. JSON, flags, file
+//     columns and page entries are derived from these rows.
+//  4. Add the field to the code that displays it in console/internal/holds and cmd/risknet/internal/hold.
 package fields
 
 import (

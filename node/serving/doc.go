@@ -18,4 +18,13 @@
 //
 // question.go reads requests without generated code. FuzzRequest compares it with the code that is generated
 // from the .proto files.
+//
+// The node does not use fasthttp, because it is no faster than package keepalive, and does not notify a
+// long-poll handler that its caller has disconnected.
+//
+// # Adding a Redis command
+//
+// Add a case for the command to Redis.answer(), and add the command's name to queueableCommands and to the
+// message in unknownCommand(). If the command is a lookup, give each of its errors one of the classes in
+// node/serving/rediserrors.go. Describe the command in docs/integrate/redis.md.
 package serving

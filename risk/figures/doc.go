@@ -10,4 +10,7 @@
 //
 // A closed [Day] is published as a salted hash of its totals. That format is frozen, and chapter_test.go has
 // its test vectors.
+//
+// The peak day has the most payments in all currencies, but its amount includes only yuan. Currencies are never
+// converted.
 package figures

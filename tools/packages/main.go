@@ -11,6 +11,10 @@
 // This builds a release from the checked-out tag: the packages for all architectures, the libraries, their
 // checksums, and the release notes. With the same tag and the same version of Go, the files are the
 // same on every machine.
+//
+// release.go lists the installed files, the directory files has the systemd units and the scripts, and image.go
+// builds the image. After a change, update docs/deploy/install.md, and run .ci/installing, which also verifies
+// that the unit's exposure score is at most 2.0 in "systemd-analyze security".
 package main
 
 import (

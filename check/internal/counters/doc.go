@@ -33,4 +33,17 @@
 //     share no locks, because a check must not wait for the network.
 //   - A busy subject keeps a tally of its counterparties (parties.go). TestTalliesAgreeWithTheCells compares
 //     it with a full count.
+//
+// # Limits
+//
+//   - If a payment is stopped and a later check lets it pass, it moves to that time.
+//   - If the last check was refused for a higher amount and is reported as approved, that amount replaces the
+//     lower one in all counters and in the habit.
+//   - A payment counts twice if more than 64 payments share its id, or if a new token key comes into use
+//     between two of its checks. A row of a file may count again if its id appears in more than 32 stored
+//     decisions.
+//   - A subject without a role counts as receiving if it is a merchant, store, terminal, mini program, agent or
+//     company, and otherwise as paying.
+//   - If two nodes both processed payments during a long network partition, habits and the counters of busy
+//     subjects keep only the data from the side that had more payments.
 package counters

@@ -18,4 +18,7 @@
 // exactly, although the shards are saved one after another.
 //
 // TestDeclaredCountersAgreeWithAList in package check is the reference for all values.
+//
+// A sliding window can be an eighth longer for a subject with 32 payments, or with 16 if it is longer than 30
+// days. A quarter of the memory recognizes repeated checks.
 package declared

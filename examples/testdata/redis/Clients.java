@@ -1,6 +1,7 @@
 // Jedis, Lettuce, Redisson and Spring Data Redis as they come:
 //   java -cp 'lib/*' Clients.java CLIENT URL [TLS]
 // The directory TLS has ca.pem, and tls.p12 with the password "changeit".
+// In a Jedis transaction, an error comes from Response.get(). Like go-redis, Redisson retries after MASTERDOWN.
 
 import com.caucho.hessian.io.Hessian2Output;
 import io.lettuce.core.ClientOptions;

@@ -1,5 +1,6 @@
 <?php
 // phpredis as it comes: php phpredis.php [serializers] URL [TLS]
+// Unsupported commands such as sMembers return false for every error. A command above 16 MiB may too.
 $args = array_slice($argv, 1);
 $withSerializers = $args[0] === 'serializers' && array_shift($args);
 [$url, $tls] = $args + [1 => null];

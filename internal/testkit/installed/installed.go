@@ -3,6 +3,8 @@
 //
 // A plain "go test" must pass with nothing but Go, also with CI=true. So a test that needs a program
 // belongs behind a build tag that .ci/run passes, and .ci/languages must install the program.
+//
+// Such a test needs a build tag from .ci/steps, and its program's Debian package belongs in .ci/languages.
 package installed
 
 import (

@@ -3,6 +3,20 @@
 //
 // Each [Kind] registers once, when its feature opens. Copying between the institution's nodes,
 // backups and the alarm about lost data all work from the registry.
+//
+// # Adding a kind of private data
+//
+// Data in a node/base/shared set is automatically copied to the institution's other nodes and backed up. For
+// any other file in the data directory:
+//
+//  1. Register an owndata.Kind that lists the data's files and defines how to save and restore them.
+//     node/history/closeddays/backup.go is a short example. A file that must not be backed up goes into
+//     nodeFiles instead.
+//  2. Add the new kind to api/ownkinds, cmd/risknet/testdata/script/long/backup.txtar, and
+//     docs/trust/data-protection.md in both languages.
+//
+// Replace whole files with env.WriteFile() or durable.ReplaceFile(). Put a fault.Point() before and after any
+// other write, and say in a comment what state a crash there leaves behind.
 package owndata
 
 import (

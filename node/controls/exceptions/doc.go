@@ -18,4 +18,11 @@
 // The newest change wins, even if it is a removal, so it does not matter how long a node was down. A node
 // that answers another institution ignores its own exceptions. It adds the data that the caller needs to
 // apply the caller's exceptions; see [check.ForeignDetails].
+//
+// # New evidence
+//
+// A revision of a listing is new evidence if it has a graver level, a higher tier, an action with another duty,
+// more phases or purposes, a stronger origin, or a role closer to suspect. A move to a new token key is new
+// evidence too. To recognize a stricter revision, the node records up to 64 listings of the exception's own
+// identifier. For any other listing, such as that of a surrounding IP range, every revision counts as new.
 package exceptions

@@ -13,4 +13,7 @@
 //   - files.go: saves them. A save writes a whole counter, so a large one is saved rarely, and relies on the replay.
 //   - memory.go: keeps them within their memory
 //   - status.go: the progress, and the alarm
+//
+// Renaming a declared counter keeps its contents. A node that is down delays no rule: its decisions are added
+// when it returns, and until then responses have a note.
 package fills

@@ -31,4 +31,10 @@
 // in the note, without an alert. If there is no pair, or a merger may have changed the token too, package
 // moves infers the move from the ledger. A retry after the rotation has another payment key, so it takes over
 // the alerts about its subjects.
+//
+// # Missing alerts
+//
+// A listing raises no alert when it expires, or if it uses a newer institution code than the check. Nor does a
+// listed IP range or parent domain, if no range or domain of the same length was listed at the time of the
+// check. A rule change raises none for a payment whose decision was deleted, or that precedes a key rotation.
 package lookback

@@ -33,4 +33,12 @@
 //
 // A trial of own velocity rules runs on one node, because counters need all siblings' checks in order. That
 // node merges their logs, and passes them through the live counting code.
+//
+// # Limits
+//
+//   - A rebuild of the counters reads at most five million checks, and needs up to 512 MiB. Rebuilt counters
+//     can differ from live ones without a warning, for example after a failed identity check or the loss of a
+//     node's disk.
+//   - The hub's nodes collect the members' rule hits daily, for 90 days after a person at the hub has last
+//     asked for hits or a trial.
 package trials

@@ -1,5 +1,8 @@
 // Package backups sends a node's own data to a backup, and makes backups by itself if backup.dir is set.
 // The format is that of package api/backup.
+//
+// A network's only voter saves the state hourly. It keeps the newest two copies, the last of each day (UTC),
+// and the last before a data loss.
 package backups
 
 import (

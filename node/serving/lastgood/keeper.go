@@ -10,6 +10,10 @@
 //
 // The confirmation is saved every five seconds, with the incarnation, log index and ledger root. The state is
 // synced first, because lost entries can be applied again only with a leader.
+//
+// A new, restored or rejoined node has no last good copy until it has been current. A node that starts while
+// the leader is reachable tries to catch up first, and uses its copy after 30 seconds. A forward jump of the
+// clock across a restart looks like downtime until the node reaches a leader.
 package lastgood
 
 import (

@@ -25,4 +25,6 @@
 //
 // Each side computes the state of a hold from the same messages and the time. So it does no harm if a message
 // arrives late, twice, or from another node. A group of holds is only a field in each request.
+//
+// A node accepts 2,000 unanswered warnings from each partner.
 package partners
