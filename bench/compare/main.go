@@ -16,7 +16,7 @@
 // end. If a row needs Redis and the command runs as root, it installs Redis with apt-get. If Redis
 // is unavailable, the report marks the row as not measured.
 //
-// Run it on Linux, at the top of the repository. All rows together take about two hours, 20 GB of disk
+// Run it on Linux, at the top of the repository. The page's rows take about two hours, 20 GB of disk
 // space and 12 GB of memory, and replace the saved results. With --rows, the new runs are added to
 // the saved ones, so that a repetition hides no failure.
 package main
@@ -51,7 +51,7 @@ type options struct {
 
 func main() {
 	opts := options{programs: programPaths{}}
-	flag.StringVar(&opts.rows, "rows", "", "comma-separated names of the report rows to measure (default all)")
+	flag.StringVar(&opts.rows, "rows", "", "comma-separated names of the report rows to measure (default: those on the page)")
 	flag.IntVar(&opts.runCount, "goes", 5, "number of runs per row, alternating risknet and its peer; slow rows have at most three, or one")
 	flag.DurationVar(&opts.runDuration, "for", 5*time.Second, "duration of one run; the realistic load runs twelve times as long")
 	flag.IntVar(&opts.redisSetSize, "members", 1_000_000, "size of the set that the Redis benchmarks query")
@@ -144,7 +144,10 @@ func (o *options) validate() error {
 }
 
 func (o *options) selects(r row) bool {
-	return o.rows == "" || slices.Contains(strings.Split(o.rows, ","), r.name)
+	if o.rows == "" {
+		return slices.Contains(pageRows(), r.name)
+	}
+	return slices.Contains(strings.Split(o.rows, ","), r.name)
 }
 
 // suite is a group of trials (benchmarks) that share one network. The network field is nil if they

@@ -33,7 +33,7 @@ func TestTheChinesePageHasTheSameFigures(t *testing.T) {
 	if page, err := m.chinesePage(); err != nil || string(page) != readText(t, path) {
 		t.Errorf("%s differs from its raw results (%v); run go run ./bench/compare --report", path, err)
 	}
-	figure := regexp.MustCompile(`{{(ours|theirs|alone|beside|peerOnly|runs|times) .*?}}`)
+	figure := regexp.MustCompile(`{{(ours|alone|beside|runs) .*?}}`)
 	if got, want := figure.FindAllString(chineseTemplate, -1), figure.FindAllString(pageTemplate, -1); !slices.Equal(got, want) {
 		t.Errorf("page.zh-CN.tmpl shows\n%q\nbut page.tmpl shows\n%q", got, want)
 	}
@@ -57,25 +57,20 @@ func TestTheManualGivesTheCauseOfEveryFailedRun(t *testing.T) {
 	}
 }
 
-// repeatedRows measure the same checks as the rows that have Redis as their baseline.
-var repeatedRows = []string{"real-json-cpu", "real-batch-cpu"}
+// A row cannot be left out because the peer wins it. These rows have a further peer, or repeat a row of the page.
+var repeatedRows = regexp.MustCompile(`^(paired-|tail-|import-1m-floor|redis-16)`)
 
-// A row cannot be left out because the peer wins it. The peer of a paired row is our own release.
-func TestTheManualShowsEveryRow(t *testing.T) {
-	m := loadManualResults(t)
-	before, _ := m.page()
-	for _, name := range rowNames() {
-		if isPairedRow(name) || slices.Contains(repeatedRows, name) {
-			continue
+func TestTheManualShowsEveryRowThatThePeerWins(t *testing.T) {
+	for _, r := range loadManualResults(t).results {
+		isLost := len(r.speedups()) > 0 && median(r.speedups()) < 1
+		if isLost && !repeatedRows.MatchString(r.Row) && !slices.Contains(pageRows(), r.Row) {
+			t.Errorf("page.tmpl does not show the row %s", r.Row)
 		}
-		r := m.find(name)
-		r.Ours = slices.Repeat([]float64{77_777}, max(1, len(r.Ours)))
-		r.Theirs = slices.Repeat([]float64{77_777}, len(r.Theirs))
-		after, _ := m.page()
-		if slices.Equal(before, after) {
-			t.Errorf("page.tmpl does not show the row %s", name)
+	}
+	for _, name := range pageRows() {
+		if !slices.Contains(rowNames(), name) {
+			t.Errorf("no benchmark measures the row %s", name)
 		}
-		before = after
 	}
 }
 

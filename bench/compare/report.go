@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"text/template"
 
 	"github.com/risknet/risknet/jobs/explain"
@@ -41,20 +42,28 @@ func (m *measurement) writeReport() error {
 
 func (m *measurement) page() ([]byte, error) { return m.render(pageTemplate) }
 
-func (m *measurement) render(text string) ([]byte, error) {
+func (m *measurement) render(text string) ([]byte, error) { return m.renderWith(text, m.find) }
+
+// pageRows returns the names of the rows that the page shows.
+var pageRows = sync.OnceValue(func() (names []string) {
+	var empty measurement
+	_, _ = empty.renderWith(pageTemplate, func(name string) *result { // a test renders the template
+		names = append(names, name)
+		return empty.find(name)
+	})
+	return names
+})
+
+func (m *measurement) renderWith(text string, find func(row string) *result) ([]byte, error) {
 	functions := template.FuncMap{
-		"ours":       func(name string) string { return m.find(name).ourFigure() },
-		"alone":      func(name string) string { return m.find(name).cellsAlone() },
-		"beside":     func(name string) string { return m.find(name).cellsBesidePeer() },
-		"peerOnly":   func(name string) string { return m.find(name).cellsOfFurtherPeer() },
-		"runs":       func(name string) string { return m.find(name).runs() },
-		"times":      func(name string, factor float64) string { return m.find(name).scaled(factor) },
+		"ours":       func(name string) string { return find(name).ourFigure() },
+		"alone":      func(name string) string { return find(name).cellsAlone() },
+		"beside":     func(name string) string { return find(name).cellsBesidePeer() },
+		"runs":       func(name string) string { return find(name).runs() },
 		"file":       func(extension string) string { return filepath.Base(m.siblingPath(extension)) },
-		"theirs":     func(name string) string { return m.find(name).theirFigure() },
-		"conditions": func(name string) conditions { return m.find(name).conditions },
+		"conditions": func(name string) conditions { return find(name).conditions },
 		"growth":     growthRowName,
 		"tail":       tailRowName,
-		"half":       func(n int) int { return n / 2 },
 		"n":          explain.FormatNumber[int],
 	}
 	var page bytes.Buffer
@@ -113,9 +122,6 @@ func (r *result) cellsAlone() string { return r.cells(r.ourFigure()) }
 
 func (r *result) cellsBesidePeer() string { return r.cells(r.ourFigure(), r.peerFigure()) }
 
-// cellsOfFurtherPeer is for a row that shares our figure with the row above it.
-func (r *result) cellsOfFurtherPeer() string { return r.cells("", r.peerFigure()) }
-
 func (r *result) cells(figures ...string) string {
 	return strings.Join(append(figures, r.runs(), "`"+r.Row+"`"), " | ")
 }
@@ -156,13 +162,6 @@ func (r *result) runs() string {
 		text += ": " + strings.Join(slices.Compact(slices.Clone(r.Causes)), "; ")
 	}
 	return text
-}
-
-func (r *result) scaled(factor float64) string {
-	if len(r.Ours) == 0 {
-		return "?"
-	}
-	return formatValue(factor * median(r.Ours))
 }
 
 // line is what a person sees while the rest is measured.

@@ -23,7 +23,7 @@ func returnInOrder(list ...float64) func(context.Context) (float64, error) {
 }
 
 func testOptions(t *testing.T) options {
-	return options{rows: "unary", runDuration: time.Second, out: filepath.Join(t.TempDir(), "r.md")}
+	return options{rows: "real-unary", runDuration: time.Second, out: filepath.Join(t.TempDir(), "r.md")}
 }
 
 // runAndReport does what one call of the command does, and returns the page.
@@ -62,12 +62,12 @@ func wantOnPage(t *testing.T, page string, wanted ...string) {
 	}
 }
 
-var unaryRow = row{name: "unary", peer: "echo", unit: "checks/s"}
+var unaryRow = row{name: "real-unary", peer: "echo", unit: "checks/s"}
 
 func TestPageHasMedianAndSpreadOfBothSides(t *testing.T) {
 	slower := newAlternatingTrial(unaryRow, returnInOrder(30_040, 10_000, 20_000), returnInOrder(999.6, 12_345, 80))
 	page := runAndReport(t, testOptions(t), 3, slower)
-	wantOnPage(t, page, "| 1,000/s (80–12,300) | echo: 20,000/s (10,000–30,000) | 3 | `unary` |", "none failed", "(r.svg)")
+	wantOnPage(t, page, "| 1,000/s (80–12,300) | echo: 20,000/s (10,000–30,000) | 3 | `real-unary` |", "none failed", "(r.svg)")
 }
 
 func TestRepeatingARowKeepsItsFailures(t *testing.T) {
@@ -75,7 +75,7 @@ func TestRepeatingARowKeepsItsFailures(t *testing.T) {
 	broken := newAlternatingTrial(unaryRow, returnInOrder(1, 1), func(context.Context) (float64, error) { return 1, errors.New("no") })
 	wantOnPage(t, runAndReport(t, opts, 2, broken), "| failed | echo: not measured | 2, **2 failed** |")
 	mended := newAlternatingTrial(unaryRow, returnInOrder(10, 20), returnInOrder(6, 7))
-	wantOnPage(t, runAndReport(t, opts, 1, mended), "| 6/s | echo: 10/s | 3, **2 failed** |", "interrupted** in `unary`")
+	wantOnPage(t, runAndReport(t, opts, 1, mended), "| 6/s | echo: 10/s | 3, **2 failed** |", "interrupted** in `real-unary`")
 	opts.rows = "" // a whole new measurement
 	wantOnPage(t, runAndReport(t, opts, 1, mended), "| 7/s | echo: 20/s | 1 |", "none failed")
 }
@@ -84,7 +84,7 @@ func TestRepeatingARowKeepsItsFailures(t *testing.T) {
 func TestARunCountsBeforeItEnds(t *testing.T) {
 	opts := testOptions(t)
 	runAndReport(t, opts, 1, newAlternatingTrial(unaryRow, returnInOrder(1), func(context.Context) (float64, error) {
-		wantOnPage(t, runAndReport(t, opts, 0), "| 1, **1 failed** | `unary` |")
+		wantOnPage(t, runAndReport(t, opts, 0), "| 1, **1 failed** | `real-unary` |")
 		return 1, nil
 	}))
 }
@@ -98,7 +98,7 @@ func TestAMissingPeerIsNoFailedRun(t *testing.T) {
 func TestAPageHasOneMachine(t *testing.T) {
 	opts := testOptions(t)
 	t.Setenv("TMPDIR", t.TempDir())
-	line := `{"row":"unary","on":"2026-11-30","machine":"96 cores (elsewhere)","seconds":1,"unit":"checks/s","ours":[9]}` + "\n"
+	line := `{"row":"real-unary","on":"2026-11-30","machine":"96 cores (elsewhere)","seconds":1,"unit":"checks/s","ours":[9]}` + "\n"
 	if err := os.WriteFile(filepath.Join(filepath.Dir(opts.out), "r.jsonl"), []byte(line), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -112,9 +112,9 @@ func TestAPageHasOneMachine(t *testing.T) {
 
 func TestRowsOfAnotherMachineKeepTheirMachineAndDate(t *testing.T) {
 	opts := testOptions(t)
-	lines := `{"row":"unary","on":"2026-11-30","machine":"old","unit":"checks/s","ours":[9]}
-{"row":"json","on":"2026-12-24","machine":"new","unit":"checks/s","ours":[8]}
-{"row":"raw","on":"2026-12-24","machine":"new","unit":"checks/s","ours":[7]}
+	lines := `{"row":"real-unary","on":"2026-11-30","machine":"old","unit":"checks/s","ours":[9]}
+{"row":"real-json","on":"2026-12-24","machine":"new","unit":"checks/s","ours":[8]}
+{"row":"real-batch","on":"2026-12-24","machine":"new","unit":"checks/s","ours":[7]}
 `
 	if err := os.WriteFile(filepath.Join(filepath.Dir(opts.out), "r.jsonl"), []byte(lines), 0o600); err != nil {
 		t.Fatal(err)

@@ -26,6 +26,7 @@
 //	lookup.go, filter.go  find decisions by id, transaction, outcome or time
 //	outcomes.go, batch.go record how payments ended
 //	assignment.go         finds the payment of an outcome
+//	unfinished.go         keeps the checks that await an outcome in memory
 //	searchperiod.go       bounds the search for the payment of an authorization
 //	findings.go           keeps findings with their payments; findingsearch.go finds them
 //	onlyfinding.go        accepts a finding without a stored decision
@@ -44,6 +45,8 @@
 //     check waits for a search only if it concerns a past payment that the counters do not recognize.
 //   - An approval searches every file of the last two days, because terminals reuse transaction ids. A Bloom
 //     filter of each file's keys spares most of the reads.
+//   - An outcome is applied by the same code whether its checks come from memory or from the logs.
+//     TestTheTableAndTheSearchAgree compares the two.
 //   - A search by time or subject skips the copies in the findings log, because frauds without the payments
 //     around them would distort every share.
 //   - A finding can change a habit months after the counters have forgotten the payment. The decisions on all
