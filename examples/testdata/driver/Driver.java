@@ -8,13 +8,18 @@ import io.github.risknet.Report;
 import io.github.risknet.ReportStatus;
 import io.github.risknet.Result;
 import io.github.risknet.Risknet;
+import io.github.risknet.RisknetException;
 import java.nio.file.Paths;
 import java.time.Duration;
+import java.util.AbstractMap.SimpleEntry;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Scanner;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.stream.Collectors;
 
 /** Lets the suite call the library for Java; see driver_test.go. */
 class Driver {
@@ -53,9 +58,27 @@ class Driver {
     System.out.print(line + "\n"); // in one piece, because the log shares the pipe
   }
 
+  static List<Map.Entry<Payment, Outcome>> parseOutcomes(String list) {
+    return Arrays.stream(list.split(",")).map(text -> {
+      String[] parts = text.split(":");
+      Payment payment =
+          Payment.of(parts[0]).amount(9900, "CNY").payee("merchant", parts[1]).payer("phone", parts[2]);
+      Outcome outcome = Outcome.valueOf(parts[3].toUpperCase(Locale.ROOT));
+      return new SimpleEntry<>(parts[0].startsWith("refund") ? payment.refund() : payment, outcome);
+    }).collect(Collectors.toList());
+  }
+
   static String run(String id, String verb, String argument) {
     Payment payment = Payment.of(id).amount(9900, "CNY").traceparent(System.getenv("TRACEPARENT"));
     switch (verb) {
+      case "checks":
+        return parseOutcomes(argument).stream()
+            .map(entry -> risknet.check(entry.getKey()).status().name().toLowerCase(Locale.ROOT))
+            .collect(Collectors.joining(" "));
+      case "outcomes":
+        return risknet.recordOutcomes(parseOutcomes(argument)).stream()
+            .map(error -> error.map(RisknetException::code).orElse("ok"))
+            .collect(Collectors.joining(" "));
       case "outcome":
         risknet.recordOutcome(Payment.of(argument), Outcome.CHARGED_BACK);
         return "recorded";

@@ -19,7 +19,18 @@ def tell(payment, result):
     say(f"{payment.transaction_id}/told {describe(payment, result)}")
 
 
+def parse_outcome(text):
+    key, merchant, phone, outcome = text.split(":")
+    subjects = [payee("merchant", merchant), payer("phone", phone)]
+    return Payment(key, 9900, "CNY", subjects, refund=key.startswith("refund")), outcome
+
+
 def run(key, verb, argument):
+    if verb == "checks":
+        return " ".join(str(client.check(parse_outcome(text)[0]).status) for text in argument.split(","))
+    if verb == "outcomes":
+        errors = client.record_outcomes(map(parse_outcome, argument.split(",")))
+        return " ".join(error.code if error else "ok" for error in errors)
     if verb == "outcome":
         client.record_outcome(Payment(argument), "charged_back")
         return "recorded"

@@ -6,7 +6,7 @@ import inspect
 import os
 import re
 import threading
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from concurrent.futures import Future, ThreadPoolExecutor
 from dataclasses import replace
 from pathlib import Path
@@ -14,7 +14,8 @@ from typing import Literal
 
 from ._alerts import AlertPage, AlertReader
 from ._nodes import Nodes, NodeState
-from ._payment import Outcome, Payment, check_request, identity_request, outcome_request
+from ._outcomes import OutcomeSender
+from ._payment import Outcome, Payment, check_request, identity_request
 from ._pool import Pool
 from ._race import Race
 from ._report import Report, ReportStatus, report_request
@@ -209,38 +210,39 @@ class Client:
 
         It does nothing for a refund, whose id may be that of its payment.
         """
-        if payment.refund:
-            return
-        self._record(payment, lambda: self._record_outcome(payment, outcome))
+        [error] = self.record_outcomes([(payment, outcome)])
+        if error and self._mode == "enforce":
+            raise error
 
-    def _record_outcome(self, payment: Payment, outcome: Outcome) -> None:
-        """Names the payer only if needed, because the node refuses a call with an unreadable one."""
-        request = outcome_request(payment, outcome, names_payer=False)
-        try:
-            self._send_outcome(request)
-        except RisknetError as error:
-            with_payer = outcome_request(payment, outcome, names_payer=True)
-            if error.code != "not_recorded" or with_payer.body == request.body:
-                raise
-            self._send_outcome(with_payer)
+    def record_outcomes(self, outcomes: Iterable[tuple[Payment, Outcome]]) -> list[RisknetError | None]:
+        """Is like record_outcome for each pair, in few requests. Returns the error or None for each.
 
-    def _send_outcome(self, request: Request) -> None:
-        for result in self._running.nodes.call(request)["results"]:
-            if not result.get("decisions"):
-                why = request.without_identifiers(result.get("error", ""))
-                raise RisknetError(why, "unavailable" if "cannot be reached" in why else "not_recorded")
+        In shadow each outcome is queued behind its check, and has an error only if it was dropped.
+        """
+        if self._mode == "shadow":
+            return [self._queue_outcome(payment, outcome) for payment, outcome in outcomes]
+        return OutcomeSender(self._running.nodes, outcomes).run()
+
+    def _queue_outcome(self, payment: Payment, outcome: Outcome) -> RisknetError | None:
+        def send() -> None:
+            [error] = OutcomeSender(self._running.nodes, [(payment, outcome)]).run()
+            if error:
+                raise error
+
+        if payment.refund or self._running.shadow.offer(payment, send):
+            return None
+        return RisknetError("the queue is full or closed")
 
     def record_identity_check(self, payment: Payment, asked: Result, *, passed: bool) -> None:
         """Records the identity check for which a result has asked. In shadow the call is queued."""
-        self._record(
-            payment, lambda: self._running.nodes.call(identity_request(payment, asked.ledger_size, passed))
-        )
 
-    def _record(self, payment: Payment, call: Callable[[], object]) -> None:
+        def send() -> None:
+            self._running.nodes.call(identity_request(payment, asked.ledger_size, passed))
+
         if self._mode == "shadow":
-            self._running.shadow.offer(payment, call)
+            self._running.shadow.offer(payment, send)
         else:
-            call()
+            send()
 
     def alerts(self, cursor: str = "") -> AlertPage:
         """Returns the alerts after a cursor. Nodes that are down raise nothing."""

@@ -104,12 +104,11 @@ def _encode_check(payment: Payment, is_guest: bool) -> Request:
     return Request("Checks/Check", body, body["subjects"], payment.traceparent)
 
 
-def outcome_request(payment: Payment, outcome: Outcome, *, names_payer: bool) -> Request:
+def outcome_fields(payment: Payment, outcome: Outcome, *, names_payer: bool) -> Json:
     """An id is unique only for one payee, and several payers can try one order."""
     roles = ("payee", "payer") if names_payer else ("payee",)
     parties = [s for s in _subjects(payment) if s["role"] in roles]
-    one = {"transactionId": payment.transaction_id, "result": outcome, "subjects": parties}
-    return Request("Decisions/ReportOutcomes", {"outcomes": [one]}, parties, payment.traceparent)
+    return {"transactionId": payment.transaction_id, "result": outcome, "subjects": parties}
 
 
 def identity_request(payment: Payment, ledger_size: int, passed: bool) -> Request:

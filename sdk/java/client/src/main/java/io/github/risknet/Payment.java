@@ -17,7 +17,7 @@ public final class Payment {
       Pattern.compile("(?i)\\s*(0*|-1|null|nil|none|undefined|unknown|n/a)\\s*");
 
   private final JsonObject request;
-  private final String traceparent;
+  final String traceparent;
 
   private Payment(JsonObject request, String traceparent) {
     this.request = request;
@@ -168,7 +168,7 @@ public final class Payment {
   }
 
   /** An id is unique only for one payee, and several payers can try one order. */
-  Request toOutcome(Outcome outcome, boolean namesPayer) {
+  JsonObject toOutcome(Outcome outcome, boolean namesPayer) {
     JsonObject one = Json.of("transactionId", transactionId(), "result", Json.word(outcome));
     for (JsonObject subject : Json.objects(request, "subjects")) {
       String role = Json.text(subject, "role");
@@ -176,9 +176,7 @@ public final class Payment {
         Json.append(one, "subjects", subject);
       }
     }
-    JsonObject body = new JsonObject();
-    Json.append(body, "outcomes", one);
-    return new Request("Decisions/ReportOutcomes", body, request, traceparent);
+    return one;
   }
 
   Request toIdentityCheck(long ledgerSize, boolean hasPassed) {

@@ -2,14 +2,17 @@ package io.github.risknet;
 
 import com.google.gson.JsonObject;
 import java.time.Duration;
-import java.util.Arrays;
+import java.util.AbstractMap.SimpleEntry;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.logging.Logger;
+import java.util.stream.Collectors;
 
 /**
  * Asks your institution's nodes whether a payment may go on. Open one for the whole program; all
@@ -132,32 +135,33 @@ public final class Risknet implements AutoCloseable {
    * @throws RisknetException only in enforce; in shadow the call is queued
    */
   public void recordOutcome(Payment payment, Outcome outcome) {
-    if (payment.isRefund()) {
-      return;
+    Optional<RisknetException> error =
+        recordOutcomes(Collections.singletonList(new SimpleEntry<>(payment, outcome))).get(0);
+    if (error.isPresent() && mode == Mode.ENFORCE) {
+      throw error.get();
     }
-    Request request = payment.toOutcome(outcome, false);
-    Request withPayer = payment.toOutcome(outcome, true);
-    record(payment, () -> {
-      try {
-        sendOutcome(request);
-      } catch (RisknetException e) {
-        // The payer is named only if needed, because an unreadable one spoils the call.
-        if (!e.code().equals("not_recorded") || Arrays.equals(withPayer.body, request.body)) {
-          throw e;
-        }
-        sendOutcome(withPayer);
-      }
-    });
   }
 
-  private void sendOutcome(Request request) {
-    for (JsonObject result : Json.objects(nodes.call(request), "results")) {
-      if (Json.number(result, "decisions") == 0) {
-        String why = request.withoutIdentifiers(Json.text(result, "error"));
-        boolean isNodeMissing = why.contains("cannot be reached");
-        throw new RisknetException(isNodeMissing ? "unavailable" : "not_recorded", why);
-      }
+  /**
+   * Is like {@link #recordOutcome} for each pair, in few requests. Returns the error, if any, for
+   * each. In shadow each outcome is queued behind its check, and has an error only if it was
+   * dropped.
+   */
+  public List<Optional<RisknetException>> recordOutcomes(
+      List<? extends Map.Entry<Payment, Outcome>> outcomes) {
+    if (mode == Mode.SHADOW) {
+      return outcomes.stream().map(this::queueOutcome).collect(Collectors.toList());
     }
+    return new OutcomeSender(nodes, outcomes).run();
+  }
+
+  private Optional<RisknetException> queueOutcome(Map.Entry<Payment, Outcome> outcome) {
+    OutcomeSender sender = new OutcomeSender(nodes, Collections.singletonList(outcome));
+    Runnable send = () -> sender.run().get(0).ifPresent(e -> shadow.countLoss(e.getMessage()));
+    if (outcome.getKey().isRefund() || shadow.offer(outcome.getKey(), send)) {
+      return Optional.empty();
+    }
+    return Optional.of(RisknetException.unavailable("the queue is full or closed"));
   }
 
   /**
@@ -167,14 +171,10 @@ public final class Risknet implements AutoCloseable {
    */
   public void recordIdentityCheck(Payment payment, Result asked, boolean hasPassed) {
     Request request = payment.toIdentityCheck(asked.ledgerSize(), hasPassed);
-    record(payment, () -> nodes.call(request));
-  }
-
-  private void record(Payment payment, Runnable call) {
     if (mode == Mode.SHADOW) {
-      shadow.offer(payment, call);
+      shadow.offer(payment, () -> nodes.call(request));
     } else {
-      call.run();
+      nodes.call(request);
     }
   }
 

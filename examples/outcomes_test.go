@@ -1,0 +1,201 @@
+//go:build examples
+
+package examples
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+)
+
+const (
+	firstPhone, secondPhone = "13906010001", "13906010002"
+	unreadableMerchant      = "898440358120123" // it lacks its acquirer
+)
+
+// outcomeRow is an outcome for the verbs "checks" and "outcomes", with the result that it must get. An id that
+// begins with "refund" is that of a refund.
+type outcomeRow struct{ id, merchant, phone, outcome, want string }
+
+func outcomeRows(prefix string, count int, outcome, want string) (rows []outcomeRow) {
+	for i := range count {
+		rows = append(rows, outcomeRow{fmt.Sprintf("%s-%d", prefix, i), goodMerchant, firstPhone, outcome, want})
+	}
+	return rows
+}
+
+func (d *driver) sendRows(t *testing.T, verb string, rows []outcomeRow) (results []string) {
+	var texts []string
+	for _, row := range rows {
+		texts = append(texts, strings.Join([]string{row.id, row.merchant, row.phone, row.outcome}, ":"))
+	}
+	_, reply := d.call(t, verb, strings.Join(texts, ","))
+	return strings.Fields(reply)
+}
+
+func (d *driver) wantOutcomes(t *testing.T, rows []outcomeRow) {
+	t.Helper()
+	results := d.sendRows(t, "outcomes", rows)
+	if len(results) != len(rows) {
+		t.Fatalf("%d outcomes have the results %q", len(rows), results)
+	}
+	for i, row := range rows {
+		if results[i] != row.want {
+			t.Fatalf("outcome %d, %v: got %s", i, row, results[i])
+		}
+	}
+}
+
+func TestLibrariesRecordAListOfOutcomes(t *testing.T) {
+	n := startSuite(t, "30s")
+	all := n.startDrivers("enforce", n.ownNodes())[:2]
+	all.forEach(t, "each has its own result", func(t *testing.T, d *driver) {
+		d.settle(t, goodMerchant, allowed)
+		order := d.name + "-order"
+		checked := append(outcomeRows(d.name, 1_050, "approved", "ok"),
+			outcomeRow{order, goodMerchant, firstPhone, "declined", "ok"},
+			outcomeRow{order, goodMerchant, secondPhone, "declined", "ok"},
+			outcomeRow{d.name + "-payer", goodMerchant, "unreadable", "approved", "ok"})
+		d.sendRows(t, "checks", checked)
+		d.wantOutcomes(t, slices.Insert(checked, 500,
+			outcomeRow{d.name + "-7", goodMerchant, firstPhone, "charged_back", "ok"},
+			outcomeRow{"unchecked", goodMerchant, firstPhone, "approved", "not_recorded"},
+			outcomeRow{"bad-payee", unreadableMerchant, firstPhone, "approved", "invalid_argument"},
+			outcomeRow{"bad-second-try", goodMerchant, "unreadable", "approved", "invalid_argument"},
+			outcomeRow{"refund", goodMerchant, firstPhone, "approved", "ok"}))
+		for outcome, id := range map[string]string{"approved": d.name + "-1049", "charged_back": d.name + "-7", "declined": order} {
+			n.wantOutcomeStored(t, id, outcome)
+		}
+	})
+	n.startDrivers("shadow", n.ownNodes())[:2].forEach(t, "in shadow it follows its check", func(t *testing.T, d *driver) {
+		rows := append(outcomeRows(d.name+"-shadow", 20, "approved", "ok"), outcomeRow{"unchecked", goodMerchant, firstPhone, "approved", "ok"})
+		d.sendRows(t, "checks", rows[:20])
+		d.wantOutcomes(t, rows)
+		n.wantOutcomeStored(t, rows[19].id, "approved")
+		eventually(t, func() (string, bool) { return d.printed(), strings.Contains(d.printed(), "calls lost in shadow: 1;") })
+	})
+	n.testnet("kill", "n2")
+	all.forEach(t, "the first node is down", func(t *testing.T, d *driver) {
+		rows := outcomeRows(d.name+"-failover", 20, "approved", "ok")
+		d.sendRows(t, "checks", rows)
+		d.wantOutcomes(t, append(rows, outcomeRow{"maybe-at-n2", goodMerchant, firstPhone, "approved", "unavailable"}))
+	})
+}
+
+func (n *network) wantOutcomeStored(t *testing.T, id, outcome string) {
+	t.Helper()
+	eventually(t, func() (string, bool) {
+		stored := n.runAs("member-1", "decision", "list", "--transaction", id, "--outcome", outcome, "-o", "json")
+		return stored, strings.Contains(stored, `"`+id+`"`)
+	})
+}
+
+// outcomeNode answers outcomes as their ids say, and notes what it was sent.
+type outcomeNode struct {
+	mu       sync.Mutex
+	sizes    []int    // of the requests
+	recorded []string // the results, in order
+}
+
+func (node *outcomeNode) serve(w http.ResponseWriter, r *http.Request) {
+	body, _ := io.ReadAll(r.Body)
+	var request struct {
+		Outcomes []struct {
+			TransactionID, Result string
+			Subjects              []any
+		}
+	}
+	if json.Unmarshal(body, &request) != nil {
+		return // a probe
+	}
+	node.mu.Lock()
+	defer node.mu.Unlock()
+	node.sizes = append(node.sizes, len(request.Outcomes))
+	for word, code := range map[string]string{unreadableMerchant: "invalid_argument", "forbidden": "permission_denied", "outage": "unavailable"} {
+		if strings.Contains(string(body), word) {
+			http.Error(w, `{"code": "`+code+`", "message": "no"}`, http.StatusBadRequest)
+			return
+		}
+	}
+	var results []string
+	for i, o := range request.Outcomes {
+		switch {
+		case strings.HasPrefix(o.TransactionID, "reused") && i >= 4:
+			results = append(results, `{"error": "transaction_id: too many decisions match these transaction ids; report fewer outcomes at once"}`)
+		case o.TransactionID == "unanswered":
+		case o.TransactionID == "ambiguous" && o.Result == "declined" && len(o.Subjects) < 2:
+			results = append(results, `{"error": "name the payer"}`)
+		case o.TransactionID == "elsewhere" && o.Result == "declined":
+			results = append(results, `{"error": "n3 cannot be reached now"}`)
+		default:
+			results = append(results, `{"decisions": 1}`)
+			node.recorded = append(node.recorded, o.Result)
+		}
+	}
+	_, _ = fmt.Fprintf(w, `{"results": [%s]}`, strings.Join(results, ","))
+}
+
+func (node *outcomeNode) take() (sizes []int, recorded []string) {
+	node.mu.Lock()
+	defer node.mu.Unlock()
+	sizes, recorded, node.sizes, node.recorded = node.sizes, node.recorded, nil, nil
+	return sizes, recorded
+}
+
+func TestLibrariesSendOutcomesInFewRequestsAndInOrder(t *testing.T) {
+	n := startSuite(t, "30s")
+	node := &outcomeNode{}
+	all := n.startDrivers("enforce", []string{n.startMock("nodes/n2", node.serve), n.startMock("nodes/n3", node.serve)})[:2]
+	row := func(id, outcome, want string) outcomeRow {
+		return outcomeRow{id, goodMerchant, firstPhone, outcome, want}
+	}
+	for name, c := range map[string]struct {
+		rows     []outcomeRow
+		sizes    []int
+		recorded []string // compared if it is set
+	}{
+		"a long list":   {rows: outcomeRows("T", 2_001, "approved", "ok"), sizes: []int{1000, 1000, 1}},
+		"slow findings": {rows: outcomeRows("T", 20, "charged_back", "ok"), sizes: []int{16, 4}},
+		"reused ids":    {rows: outcomeRows("reused", 10, "approved", "ok"), sizes: []int{10, 3, 3}},
+		"a refund":      {rows: outcomeRows("refund", 1, "approved", "ok")},
+		"one unreadable identifier": {
+			rows:  append(outcomeRows("T", 511, "approved", "ok"), outcomeRow{"bad", unreadableMerchant, firstPhone, "approved", "invalid_argument"}),
+			sizes: []int{512, 256, 256, 128, 128, 64, 64, 32, 32, 16, 16, 8, 8, 4, 4, 2, 2, 1, 1},
+		},
+		"a forbidden caller": {rows: outcomeRows("forbidden", 100, "approved", "permission_denied"), sizes: []int{100}},
+		"a missing result":   {rows: []outcomeRow{row("unanswered", "approved", "unavailable"), row("T", "approved", "unavailable")}, sizes: []int{2}},
+		"each node fails once": {
+			rows:  append(outcomeRows("T", 1_000, "approved", "ok"), outcomeRows("outage", 2_500, "approved", "unavailable")...),
+			sizes: []int{1000, 1000, 1000},
+		},
+		"a second try is not overtaken": {
+			rows:     []outcomeRow{row("ambiguous", "declined", "ok"), row("ambiguous", "approved", "ok")},
+			sizes:    []int{1, 1, 1},
+			recorded: []string{"declined", "approved"},
+		},
+		"a finding is not overtaken": {
+			rows:     []outcomeRow{row("T", "confirmed_fraud", "ok"), row("T", "declined", "ok")},
+			sizes:    []int{1, 1},
+			recorded: []string{"confirmed_fraud", "declined"},
+		},
+		"a retry is not overtaken": {
+			rows:     []outcomeRow{row("elsewhere", "declined", "unavailable"), row("elsewhere", "approved", "unavailable"), row("T", "declined", "ok")},
+			sizes:    []int{2},
+			recorded: []string{"declined"},
+		},
+	} {
+		all.forEach(t, name, func(t *testing.T, d *driver) {
+			node.take()
+			d.wantOutcomes(t, c.rows)
+			sizes, recorded := node.take()
+			if !slices.Equal(sizes, c.sizes) || c.recorded != nil && !slices.Equal(recorded, c.recorded) {
+				t.Errorf("got the requests %v, want %v; recorded %q", sizes, c.sizes, recorded[:min(len(recorded), 5)])
+			}
+		})
+	}
+}

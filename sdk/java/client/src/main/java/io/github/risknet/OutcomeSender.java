@@ -1,0 +1,156 @@
+package io.github.risknet;
+
+import com.google.gson.JsonObject;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+
+/** Sends a list of outcomes in few requests, and gives each outcome its own error. */
+final class OutcomeSender {
+  /** A node's limit for one request. */
+  private static final int MAX_AUTHORIZATIONS = 1000;
+  /** A node searches all its files for each finding, so more could time out. */
+  private static final int MAX_FINDINGS = 16;
+
+  private final Nodes nodes;
+  private final List<Item> items;
+  /** The errors by id that call for a retry, which the id's later outcomes must not overtake. */
+  private final Map<String, RisknetException> postponed = new HashMap<>();
+  /** No node has answered, so nothing more is sent. */
+  private RisknetException outage;
+
+  private static final class Item {
+    final Payment payment;
+    final Outcome outcome;
+    JsonObject fields;
+    RisknetException error;
+
+    Item(Map.Entry<Payment, Outcome> entry) {
+      payment = entry.getKey();
+      outcome = entry.getValue();
+      fields = payment.toOutcome(outcome, false);
+    }
+
+    boolean isFinding() {
+      return outcome != Outcome.APPROVED && outcome != Outcome.DECLINED;
+    }
+
+    /** Reports whether to try again. The first try omits the payer, which may be unreadable. */
+    boolean addPayer() {
+      if (error == null || !error.code().equals("not_recorded")) {
+        return false;
+      }
+      JsonObject before = fields;
+      fields = payment.toOutcome(outcome, true);
+      return !fields.equals(before);
+    }
+  }
+
+  OutcomeSender(Nodes nodes, List<? extends Map.Entry<Payment, Outcome>> outcomes) {
+    this.nodes = nodes;
+    items = outcomes.stream().map(Item::new).collect(Collectors.toList());
+  }
+
+  List<Optional<RisknetException>> run() {
+    // Round n has the nth outcome of each id, so no second try or failover changes their order.
+    Map<String, Integer> seen = new HashMap<>();
+    Map<Integer, List<Item>> rounds = new TreeMap<>();
+    for (Item item : filter(items, each -> !each.payment.isRefund())) {
+      int round = seen.merge(item.payment.transactionId(), 1, Integer::sum);
+      rounds.computeIfAbsent(round, absent -> new ArrayList<>()).add(item);
+    }
+    for (List<Item> round : rounds.values()) {
+      sendInBatches(filter(round, item -> !item.isFinding()), MAX_AUTHORIZATIONS);
+      sendInBatches(filter(round, Item::isFinding), MAX_FINDINGS);
+    }
+    return items.stream().map(item -> Optional.ofNullable(item.error)).collect(Collectors.toList());
+  }
+
+  private void sendInBatches(List<Item> all, int limit) {
+    for (int start = 0; start < all.size(); start += limit) {
+      List<Item> batch = all.subList(start, Math.min(start + limit, all.size()));
+      send(batch);
+      send(filter(batch, Item::addPayer));
+    }
+  }
+
+  private void send(List<Item> wanted) {
+    for (Item item : wanted) {
+      item.error = outage != null ? outage : postponed.get(item.payment.transactionId());
+    }
+    List<Item> batch = filter(wanted, item -> item.error == null);
+    if (batch.isEmpty()) {
+      return;
+    }
+    try {
+      call(batch);
+    } catch (RisknetException e) {
+      failOrSplit(batch, e);
+    }
+  }
+
+  private void call(List<Item> batch) {
+    List<JsonObject> results = Json.objects(nodes.call(request(batch)), "results");
+    if (results.size() != batch.size()) {
+      throw RisknetException.unavailable(
+          "the node returned " + results.size() + " results for " + batch.size() + " outcomes");
+    }
+    List<Item> crowded = new ArrayList<>(); // their ids match more decisions than one request reads
+    for (int i = 0; i < batch.size(); i++) {
+      String text = Json.text(results.get(i), "error");
+      if (batch.size() > 1 && text.contains("report fewer outcomes")) {
+        crowded.add(batch.get(i));
+      } else if (Json.number(results.get(i), "decisions") == 0) {
+        fail(batch.get(i), text);
+      }
+    }
+    sendHalves(crowded);
+  }
+
+  private void sendHalves(List<Item> batch) {
+    send(batch.subList(0, batch.size() / 2));
+    send(batch.subList(batch.size() / 2, batch.size()));
+  }
+
+  private void fail(Item item, String text) {
+    String why = request(Collections.singletonList(item)).withoutIdentifiers(text);
+    boolean isNodeMissing = why.contains("cannot be reached");
+    item.error = new RisknetException(isNodeMissing ? "unavailable" : "not_recorded", why);
+    if (isNodeMissing) {
+      postponed.put(item.payment.transactionId(), item.error);
+    }
+  }
+
+  /** A node refuses a whole request for one unreadable identifier, and does not say which. */
+  private void failOrSplit(List<Item> batch, RisknetException error) {
+    if (error.code().equals("invalid_argument") && batch.size() > 1) {
+      sendHalves(batch);
+      return;
+    }
+    batch.forEach(item -> item.error = error);
+    if (!error.isRefusal()) {
+      outage = error;
+    }
+  }
+
+  private static Request request(List<Item> batch) {
+    JsonObject body = new JsonObject();
+    JsonObject parties = new JsonObject();
+    for (Item item : batch) {
+      Json.append(body, "outcomes", item.fields);
+      Json.objects(item.fields, "subjects").forEach(one -> Json.append(parties, "subjects", one));
+    }
+    String traceparent = batch.size() == 1 ? batch.get(0).payment.traceparent : null;
+    return new Request("Decisions/ReportOutcomes", body, parties, traceparent);
+  }
+
+  private static List<Item> filter(List<Item> items, Predicate<Item> isWanted) {
+    return items.stream().filter(isWanted).collect(Collectors.toList());
+  }
+}

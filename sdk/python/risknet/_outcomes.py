@@ -1,0 +1,103 @@
+"""Sends a list of outcomes in few requests, and gives each outcome its own error."""
+
+from __future__ import annotations
+
+from collections import Counter, defaultdict
+from collections.abc import Iterable, Iterator
+
+from ._nodes import Nodes
+from ._payment import Outcome, Payment, outcome_fields
+from ._request import Request, RisknetError
+
+_MAX_AUTHORIZATIONS = 1000  # a node's limit for one request
+_MAX_FINDINGS = 16  # a node searches all its files for each, so more could time out
+
+
+class _Item:
+    def __init__(self, payment: Payment, outcome: Outcome) -> None:
+        self.payment = payment
+        self.id = str(payment.transaction_id)
+        self.limit = _MAX_AUTHORIZATIONS if outcome in ("approved", "declined") else _MAX_FINDINGS
+        self.fields = outcome_fields(payment, outcome, names_payer=False)
+        self.error: RisknetError | None = None
+
+    def add_payer(self) -> bool:
+        """Reports whether to try again. The first try omits the payer, which may be unreadable."""
+        if not self.error or self.error.code != "not_recorded":
+            return False
+        before = self.fields
+        self.fields = outcome_fields(self.payment, before["result"], names_payer=True)
+        return self.fields != before
+
+
+def _request(batch: list[_Item]) -> Request:
+    outcomes = [item.fields for item in batch]
+    parties = [subject for fields in outcomes for subject in fields["subjects"]]
+    traceparent = batch[0].payment.traceparent if len(batch) == 1 else None
+    return Request("Decisions/ReportOutcomes", {"outcomes": outcomes}, parties, traceparent)
+
+
+class OutcomeSender:
+    def __init__(self, nodes: Nodes, outcomes: Iterable[tuple[Payment, Outcome]]) -> None:
+        self._nodes = nodes
+        self._items = [_Item(payment, outcome) for payment, outcome in outcomes]
+        self._outage: RisknetError | None = None  # no node has answered, so nothing more is sent
+        self._postponed: dict[str, RisknetError] = {}  # by id; its later outcomes must not overtake a retry
+
+    def run(self) -> list[RisknetError | None]:
+        for batch in self._batches():
+            self._send(batch)
+            self._send([item for item in batch if item.add_payer()])
+        return [item.error for item in self._items]
+
+    def _batches(self) -> Iterator[list[_Item]]:
+        """Round n has the nth outcome of each id, so that no second try or failover changes their order."""
+        seen: Counter[str] = Counter()
+        rounds = defaultdict(list)
+        for item in self._items:
+            if not item.payment.refund:
+                seen[item.id] += 1
+                rounds[seen[item.id], item.limit].append(item)
+        for (_, limit), items in sorted(rounds.items()):
+            yield from (items[start : start + limit] for start in range(0, len(items), limit))
+
+    def _send(self, batch: list[_Item]) -> None:
+        for item in batch:
+            item.error = self._outage or self._postponed.get(item.id)
+        if batch := [item for item in batch if not item.error]:
+            try:
+                self._call(batch)
+            except RisknetError as error:
+                self._fail_or_split(batch, error)
+
+    def _call(self, batch: list[_Item]) -> None:
+        results = self._nodes.call(_request(batch)).get("results", ())
+        if len(results) != len(batch):
+            raise RisknetError(f"the node returned {len(results)} results for {len(batch)} outcomes")
+        crowded = []  # their ids match more decisions than one request may read
+        for item, result in zip(batch, results):
+            if len(batch) > 1 and "report fewer outcomes" in result.get("error", ""):
+                crowded.append(item)
+            elif not result.get("decisions"):
+                self._fail(item, result.get("error", ""))
+        self._send_halves(crowded)
+
+    def _send_halves(self, batch: list[_Item]) -> None:
+        self._send(batch[: len(batch) // 2])
+        self._send(batch[len(batch) // 2 :])
+
+    def _fail(self, item: _Item, text: str) -> None:
+        why = _request([item]).without_identifiers(text)
+        item.error = RisknetError(why, "unavailable" if "cannot be reached" in why else "not_recorded")
+        if not item.error.is_refusal:
+            self._postponed[item.id] = item.error
+
+    def _fail_or_split(self, batch: list[_Item], error: RisknetError) -> None:
+        """A node refuses a whole request for one unreadable identifier, and does not say which."""
+        if error.code == "invalid_argument" and len(batch) > 1:
+            self._send_halves(batch)
+            return
+        for item in batch:
+            item.error = error
+        if not error.is_refusal:
+            self._outage = error
