@@ -10,10 +10,14 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// A full inbox drops closed entries first, and then open entries from its largest flood. So a flood displaces no other
-// open entry. One more entry counts the open entries that were dropped.
+// A full inbox drops entries from its floods first, then closed entries, and then the open entries of which it has most.
+// So a flood displaces only itself. One more entry counts the open entries that were dropped.
 
-const fullEntryID = "inbox-full"
+const (
+	fullEntryID = "inbox-full"
+	// floodSize is the number of entries of one kind, partner and day beyond which they count as a flood.
+	floodSize = MaxEntries / 10
+)
 
 // trim deletes the entries that have expired or exceed MaxEntries.
 func (b *Box) trim() error {
@@ -57,13 +61,29 @@ func (b *Box) removeExpired() (excess []*apiv1.InboxEntry) {
 			open = append(open, stored.entry)
 		}
 	}
-	return slices.Concat(sortFloodsLast(open), sortFloodsLast(closed))[MaxEntries-1:]
+	open, openFloods := splitOffFloods(open)
+	closed, closedFloods := splitOffFloods(closed)
+	return slices.Concat(open, closed, openFloods, closedFloods)[MaxEntries-1:]
+}
+
+// splitOffFloods returns both groups in the order of sortFloodsLast.
+func splitOffFloods(entries []*apiv1.InboxEntry) (others, floods []*apiv1.InboxEntry) {
+	counts := map[burst]int{}
+	for _, e := range sortFloodsLast(entries) {
+		day := burst{what: e.What, partner: e.Partner, period: e.AtMs / (24 * time.Hour).Milliseconds()}
+		if counts[day]++; counts[day] > floodSize {
+			floods = append(floods, e)
+		} else {
+			others = append(others, e)
+		}
+	}
+	return others, floods
 }
 
 // burst identifies entries with a common cause.
 type burst struct {
 	what, partner string
-	hour          int64
+	period        int64  // an hour or a day
 	leaf          string // of the listing
 }
 
@@ -78,7 +98,7 @@ func sortFloodsLast(entries []*apiv1.InboxEntry) []*apiv1.InboxEntry {
 		return burst{what: e.What, leaf: leaf}
 	})
 	entries = takeTurns(entries, func(e *apiv1.InboxEntry) burst {
-		return burst{what: e.What, partner: e.Partner, hour: e.AtMs / time.Hour.Milliseconds()}
+		return burst{what: e.What, partner: e.Partner, period: e.AtMs / time.Hour.Milliseconds()}
 	})
 	return takeTurns(entries, func(e *apiv1.InboxEntry) burst { return burst{what: e.What} })
 }

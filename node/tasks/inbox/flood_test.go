@@ -14,8 +14,10 @@ func TestFloodDisplacesOnlyItself(t *testing.T) {
 		newEvent := func(id, kind, listing string) event {
 			return event{id: id, change: func(e *apiv1.InboxEntry) bool { e.What, e.Listing = kind, listing; return true }}
 		}
-		others := []event{newEvent("yesterday", "subject_listed", "1.0")}
+		others := []event{newEvent("yesterday", "subject_listed", "1.0"), newEvent("closed", "subject_listed", "1.1")}
 		requireNoError(t, b.putEvents(others...))
+		_, err := b.Handle("closed", StateDone, "Li", "")
+		requireNoError(t, err)
 		b.now = b.now.Add(24 * time.Hour)
 		for i := range 300 {
 			others = append(others, newEvent(fmt.Sprint("complaint-", i), "complaint_waits", "2.0"))
@@ -23,7 +25,7 @@ func TestFloodDisplacesOnlyItself(t *testing.T) {
 		if entriesPerCommand > 1 {
 			others = append(others, newEvent("just before", "subject_listed", "3.0"))
 		}
-		requireNoError(t, b.putEvents(others[1:]...))
+		requireNoError(t, b.putEvents(others[2:]...))
 		b.now = b.now.Add(time.Second)
 		var flood []event
 		for i := range MaxEntries + 1000 {
@@ -42,5 +44,27 @@ func TestFloodDisplacesOnlyItself(t *testing.T) {
 		if e := b.Get(fullEntryID); e.GetState() != StateNew || int(e.Count) != wantDropped || e.Reason != "subject_listed" {
 			t.Errorf("%s: got %v, want a count of %d", name, e, wantDropped)
 		}
+	}
+}
+
+func TestClosedEntriesMakeWayForOrdinaryOpenOnes(t *testing.T) {
+	b := openTestBox(t)
+	put := func(name, state string, count int) {
+		var events []event
+		for i := range count {
+			events = append(events, event{id: fmt.Sprint(name, "-", i), change: func(e *apiv1.InboxEntry) bool {
+				e.What, e.State = name, state
+				return state == StateNew
+			}})
+		}
+		requireNoError(t, b.putEvents(events...))
+	}
+	for kind := range MaxEntries / floodSize {
+		put(fmt.Sprint("closed", kind), StateDone, floodSize)
+	}
+	put("open", StateNew, floodSize)
+	requireNoError(t, b.trim())
+	if open, _ := b.After(0, MaxEntries, []string{StateNew}); len(open) != floodSize || b.Get(fullEntryID) != nil {
+		t.Errorf("%d entries are open, want %d", len(open), floodSize)
 	}
 }
