@@ -85,6 +85,7 @@ func (k *Keeper) read() stored {
 	// There can be more parts if two nodes have taken the same import, and one has taken over more entries.
 	s.lists = slices.DeleteFunc(s.lists, func(l *apiv1.OwnList) bool { return len(s.parts[l.Id]) < int(l.Parts) })
 	slices.SortFunc(s.lists, func(a, b *apiv1.OwnList) int { return cmp.Or(cmp.Compare(a.AtMs, b.AtMs), cmp.Compare(a.Id, b.Id)) })
+	s.replaceConcurrentSyncs()
 	return s
 }
 

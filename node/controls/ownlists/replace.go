@@ -21,6 +21,19 @@ func (s stored) replacedBy(list *apiv1.OwnList) []*apiv1.OwnList {
 	})
 }
 
+// replaceConcurrentSyncs lets a sync replace the earlier syncs of its list that its node had not received. An earlier
+// sync stays if it has further kinds of identifier, because only an import can split it.
+func (s stored) replaceConcurrentSyncs() {
+	syncs := slices.DeleteFunc(slices.Clone(s.lists), func(l *apiv1.OwnList) bool { return !l.Sync || s.replacerOf(l.Id) != nil })
+	for i, list := range syncs {
+		for _, old := range (stored{lists: syncs[:i]}).replacedBy(list) {
+			if _, rest := listname.Parse(old.Source).Split(listname.Parse(list.Source)); len(rest.Kinds) == 0 {
+				list.Replaces = append(list.Replaces, old.Id)
+			}
+		}
+	}
+}
+
 // findUnrestorable returns the id of an import that list has replaced, and that has since been deleted, expired or
 // lost its token key. It returns "" if an undo of list restores them all.
 func (s stored) findUnrestorable(list *apiv1.OwnList, now int64, isOpen func(epoch uint32) bool) string {
