@@ -18,6 +18,7 @@ type Checker struct {
 	viewCompleteAt atomic.Pointer[time.Time]        // see MarkViewComplete
 	lastGood       atomic.Pointer[LastGoodCopy]     // may be nil
 	ownControls    atomic.Pointer[OwnControlsState] // nil while they are complete, and cannot become old
+	onHidden       atomic.Pointer[func(HiddenKey)]  // may be nil
 
 	building    atomic.Bool
 	buildSignal chan struct{} // signaled when the filter may need a build

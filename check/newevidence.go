@@ -34,6 +34,32 @@ func (w *workspace) isStillOverridden(s *Subject, firstInForce int) bool {
 	return false
 }
 
+// HiddenKey is a listed key that an allow exception hides under another key, such as an address in an allowed range.
+// Tokens are hashes, so only a check shows that the two are related.
+type HiddenKey struct{ Allowed, Listed Key }
+
+// OnHiddenKey sets the function that a check calls for each hidden key. The function must not wait.
+func (c *Checker) OnHiddenKey(report func(HiddenKey)) { c.onHidden.Store(&report) }
+
+func (w *workspace) reportHiddenKeys(s *Subject, firstInForce int) {
+	report := w.checker.onHidden.Load()
+	if report == nil {
+		return
+	}
+	for _, found := range w.inForce[firstInForce:] {
+		listed := Key{found.Listing.Item.Kind, found.Body.Token}
+		if e, isInForce := w.findIn(w.exceptions, listed); isInForce && e.Advice != risk.Observe {
+			continue // the listed key has its own exception or block
+		}
+		for i := range s.Asked {
+			allowed := Key{s.Asked[i].Kind, s.Asked[i].Token}
+			if e, isInForce := w.findIn(w.exceptions, allowed); isInForce && e.asManual().IsAllowlist() {
+				(*report)(HiddenKey{allowed, listed})
+			}
+		}
+	}
+}
+
 // hasNewListing reports whether a listing was created, made stricter or given an import's advice after the exception
 // under key started.
 func (w *workspace) hasNewListing(e duty.Exception, key Key, firstInForce int) bool {

@@ -86,11 +86,12 @@ func (k *Keeper) laterReportEvents(view *check.View, exception *check.Exception,
 		isLater := start.YieldsToListing(l.ID.Leaf, l.ReportedAt) || start.YieldsToRevision(detail, baseline)
 		isRecent := now-l.ChangedAt < DoneRetention.Milliseconds() // or its closed entry may have been deleted
 		isOwnBlock := second != nil && second.InForce(now) && second.Reporter == l.Reporter && second.Changed > exception.Changed
-		mayBecomeBlock := l.Reporter == k.reporterID() && now-l.ChangedAt < updateInterval.Milliseconds() // the advice follows the report
+		// The advice follows the report. A hidden key cannot wait for it, because no scan finds the key again.
+		mayBecomeBlock := l.Reporter == k.reporterID() && detail.Body.Token == token && now-l.ChangedAt < updateInterval.Milliseconds()
 		if !isLater || !isRecent || isOwnBlock || mayBecomeBlock || !detail.ActiveAt(now) {
 			continue
 		}
-		advice := view.StrictestAdvice(exception.Kind, token, []*risk.ListingDetail{detail}, now)
+		advice := view.StrictestAdvice(l.Item.Kind, detail.Body.Token, []*risk.ListingDetail{detail}, now)
 		events = append(events, ledgerRange{}.newEvent("allowed-"+l.ID.String(), func(e *apiv1.InboxEntry) bool {
 			if told, _ := risk.ParseAdvice(e.Advice); e.What != "" && told >= advice {
 				return false

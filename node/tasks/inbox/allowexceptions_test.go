@@ -69,3 +69,26 @@ func TestEachReportAfterAnAllowExceptionRaisesOneTask(t *testing.T) {
 	inbox.At = inbox.At.Add(updateInterval)
 	wantState(later, "allowed_reported done")
 }
+
+// A subject with two tokens stands for an address and its range, or for a host and its domain.
+func TestACheckRaisesTheTaskForAReportUnderAnotherToken(t *testing.T) {
+	inbox := newTestInbox(t, acquirerID)
+	allowed, listed := phoneToken(0), phoneToken(1)
+	earlier := listingIDAt(inbox.Report(inbox.Members[1], 2, listed), 0)
+	expires := inbox.At.Add(24 * time.Hour).UnixMilli()
+	allow := check.Exception{Kind: risk.KindPhone, Advice: risk.Allow, Changed: inbox.At.UnixMilli() + 1000, Expires: expires, Keep: expires}
+	set, _ := inbox.checker.EmptyExceptions().With(0, []check.ExceptionChange{{Exception: allow, Tokens: []risk.Token{allowed}}})
+	inbox.checker.SetExceptions(set)
+	inbox.At = inbox.At.Add(2 * time.Second)
+	later := listingIDAt(inbox.Report(inbox.Members[0], 2, listed), 0)
+
+	asked := []risk.TokenLookup{{Kind: risk.KindPhone, Epoch: 1, Token: allowed}, {Kind: risk.KindPhone, Epoch: 1, Token: listed}}
+	query := &check.Query{Subjects: []check.Subject{{Kind: risk.KindPhone, Role: risk.RolePayee, Asked: asked}}}
+	requireNoError(t, inbox.checker.Check(query, &risk.Verdict{}))
+	requireNoError(t, inbox.updateEntries(t.Context()))
+	for id, want := range map[risk.ListingID]string{earlier: "", later: "allowed_reported new"} {
+		if got := inbox.entryState("allowed-" + id.String()); got != want {
+			t.Errorf("listing %s: got %q, want %q", id, got, want)
+		}
+	}
+}

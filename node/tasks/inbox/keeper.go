@@ -82,7 +82,8 @@ type Keeper struct {
 	// milliseconds. Only Run uses this field.
 	exceptionsCountedAt int64
 	isAllowedReported   atomic.Bool // a listing of a subject with an allow exception has changed
-	seenAlerts          alertIndex  // only Run uses this field
+	hidden              hiddenKeys
+	seenAlerts          alertIndex // only Run uses this field
 	// mustUpdatePayments makes updatePaymentEntries read the listings of all entries. endedImports holds, by entry id,
 	// the listing that was chosen when none of an import's listings was in force. Only Run uses these two fields.
 	mustUpdatePayments bool
@@ -94,6 +95,8 @@ func OpenKeeper(e *env.Env, records *shared.Store, state State, checker *check.C
 	k := newKeeper(e)
 	k.state, k.checker, k.alerts, k.reporterID = state, checker, alerts, reporterID
 	k.moves = moves.NewDetector(state)
+	k.hidden.isPending = map[check.HiddenKey]bool{}
+	checker.OnHiddenKey(k.addHiddenKey)
 	var err error
 	if k.Box, err = openBox(e, filepath.Join(e.Config.Data, "inbox"), records); err != nil {
 		return nil, err
@@ -158,6 +161,7 @@ func (k *Keeper) Run(ctx context.Context) error {
 	for cause := range schedule.Rounds(ctx) {
 		if cause == loop.Due {
 			k.scheduleSubjectRecheck()
+			k.hidden.forgetHandled()
 			k.mustUpdatePayments = true // listings expire without a command
 		}
 		schedule.Changed = k.alerts.MoreAlerts()
@@ -181,6 +185,8 @@ func (k *Keeper) updateEntries(ctx context.Context) error {
 	errs = append(errs, err, k.putEvents(keyEvents...))
 	exceptionEvents, err := k.allowExceptionEvents(view, isAllowedReported)
 	errs = append(errs, err, k.putEvents(exceptionEvents...))
+	hiddenEvents, err := k.hiddenKeyEvents()
+	errs = append(errs, err, k.putEvents(hiddenEvents...))
 	alertCursor, err = k.readAlerts(alertCursor)
 	errs = append(errs, err, k.updatePaymentEntries(view), k.remind(ledgerRange{size, size}), k.SaveReadPosition(size, alertCursor)) // no command causes a reminder, so its range is empty
 	return errors.Join(errs...)
