@@ -10,8 +10,9 @@ import (
 	"github.com/risknet/risknet/internal/problem"
 )
 
-// editorDoors change exceptions, own lists or own rules.
+// editorDoors change exceptions, own lists, own rules or the brake.
 var editorDoors = []string{
+	apiv1.Brakes_SwitchBrake_FullMethodName,
 	apiv1.Overrides_PutOverride_FullMethodName,
 	apiv1.Overrides_PutOverrides_FullMethodName,
 	apiv1.Overrides_RemoveOverride_FullMethodName,
