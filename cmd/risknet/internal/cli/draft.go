@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"crypto/ed25519"
 	"errors"
@@ -45,7 +46,8 @@ func WithDraftFlag(cmd *cobra.Command) *cobra.Command {
 		}
 		err := run(cmd, args)
 		if draftedErr, ok := errors.AsType[*client.AddedToDraftError](err); ok {
-			return saveDraft(cmd, file, draftedErr.Draft, err)
+			incomplete, _ := errors.AsType[IncompleteDraftError](err)
+			return cmp.Or(saveDraft(cmd, file, draftedErr.Draft, err), incomplete.Cause)
 		}
 		if err == nil {
 			Note(cmd, "there was nothing to sign, so %s was not written", file)
@@ -133,6 +135,12 @@ func saveDraft(cmd *cobra.Command, file string, draft *client.CommandDraft, draf
 			strings.Join(out.ToSign, ", "), out.EndsAt, out.File)
 	})
 }
+
+// IncompleteDraftError makes a command save its draft, and then fail with Cause unless that is nil.
+type IncompleteDraftError struct{ Draft, Cause error }
+
+func (e IncompleteDraftError) Error() string { return e.Draft.Error() }
+func (e IncompleteDraftError) Unwrap() error { return e.Draft }
 
 // admissionDraftError is returned when the admission of an institution is drafted rather than sent.
 // It carries the institution's name and secret salt, because the ledger stores only their hash.
