@@ -389,7 +389,7 @@ func (x *NoteImportRequest) GetTo() uint64 {
 
 type NoteImportResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Id of the entry in the inbox, if there is one.
+	// Always empty.
 	Entry         string `protobuf:"bytes,1,opt,name=entry,proto3" json:"entry,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -481,7 +481,7 @@ type KeptImport struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Subjects uint64                 `protobuf:"varint,1,opt,name=subjects,proto3" json:"subjects,omitempty"`
 	Paid     uint64                 `protobuf:"varint,2,opt,name=paid,proto3" json:"paid,omitempty"`
-	// The import was unusual. It counts once its entry in the inbox was settled as confirmed.
+	// Set by v0.9.0 and earlier for an unusual import that was not confirmed. Such an import does not count.
 	Entry         string `protobuf:"bytes,3,opt,name=entry,proto3" json:"entry,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -36,8 +36,8 @@ type ImportsClient interface {
 	FindPaid(ctx context.Context, in *FindPaidRequest, opts ...grpc.CallOption) (*FindPaidResponse, error)
 	// JudgeImport compares a list's share of such subjects with that of its earlier imports.
 	JudgeImport(ctx context.Context, in *ImportShare, opts ...grpc.CallOption) (*JudgeImportResponse, error)
-	// NoteImport keeps the share of an import that was made. If it was unusual, and nobody has said that the list is
-	// right, the institution's inbox gets an entry.
+	// NoteImport keeps the share of an import that was made. Later imports of the list are compared with it.
+	// The node reads only the field share.
 	NoteImport(ctx context.Context, in *NoteImportRequest, opts ...grpc.CallOption) (*NoteImportResponse, error)
 }
 
@@ -89,8 +89,8 @@ type ImportsServer interface {
 	FindPaid(context.Context, *FindPaidRequest) (*FindPaidResponse, error)
 	// JudgeImport compares a list's share of such subjects with that of its earlier imports.
 	JudgeImport(context.Context, *ImportShare) (*JudgeImportResponse, error)
-	// NoteImport keeps the share of an import that was made. If it was unusual, and nobody has said that the list is
-	// right, the institution's inbox gets an entry.
+	// NoteImport keeps the share of an import that was made. Later imports of the list are compared with it.
+	// The node reads only the field share.
 	NoteImport(context.Context, *NoteImportRequest) (*NoteImportResponse, error)
 	mustEmbedUnimplementedImportsServer()
 }

@@ -31,12 +31,6 @@ type Journal interface {
 	FindPaid(kind risk.Kind, tokens []risk.Token) (indexes []uint32, since time.Time, hasJournal bool, err error)
 }
 
-// Inbox holds notifications for the institution's staff.
-type Inbox interface {
-	Put(id string, change func(*apiv1.InboxEntry) (needsAction bool)) error
-	Get(id string) *apiv1.InboxEntry
-}
-
 // State provides the current listings. The store implements it.
 type State interface{ Reader() *store.Reader }
 
@@ -47,14 +41,13 @@ type Service struct {
 	journal Journal
 	state   State
 	checker *check.Checker
-	inbox   Inbox
 	lists   *shared.Set // recent imports, by list name
 }
 
 // New returns a Service. The state must already be open.
-func New(e *env.Env, records *shared.Store, journal Journal, state State, checker *check.Checker, inbox Inbox) (*Service, error) {
+func New(e *env.Env, records *shared.Store, journal Journal, state State, checker *check.Checker, _ ...any) (*Service, error) {
 	lists, err := records.Open(shared.Kind{Name: "imports", MaxRecords: maxLists, MaxBytes: maxLists * maxListBytes, TombstoneRetention: 48 * time.Hour})
-	return &Service{Env: e, journal: journal, state: state, checker: checker, inbox: inbox, lists: lists}, err
+	return &Service{Env: e, journal: journal, state: state, checker: checker, lists: lists}, err
 }
 
 const (

@@ -3,7 +3,6 @@ package imports
 import (
 	"context"
 	"log/slog"
-	"path/filepath"
 	"slices"
 	"testing"
 	"time"
@@ -20,7 +19,6 @@ import (
 	"github.com/risknet/risknet/node/base/env"
 	"github.com/risknet/risknet/node/base/shared"
 	"github.com/risknet/risknet/node/serving"
-	"github.com/risknet/risknet/node/tasks/inbox"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
 	"github.com/risknet/risknet/store/ledgertest"
@@ -67,7 +65,6 @@ func (c testConn) Invoke(ctx context.Context, _ string, req, reply any, _ ...grp
 type testService struct {
 	*ledgertest.Ledger
 	*Service
-	inbox       *inbox.Box
 	connections map[string]testConn
 }
 
@@ -94,13 +91,11 @@ func newTestService(t *testing.T, journal *fakeJournal) *testService {
 	settings.Data = t.TempDir()
 	e := &env.Env{Config: &settings, ID: risk.ID{1}, Identity: identity.Identity{Institution: "member"}, Log: slog.New(slog.DiscardHandler), Now: now, Nodes: service.Store.Nodes,
 		Dial: func(to *risk.NodeRecord) (grpc.ClientConnInterface, error) { return service.connections[to.Name], nil }}
-	service.inbox, err = inbox.Open(filepath.Join(t.TempDir(), "inbox"), now)
-	must(err)
 	records := shared.New(e)
-	service.Service, err = New(e, records, journal, service.Store, checker, service.inbox)
+	service.Service, err = New(e, records, journal, service.Store, checker)
 	must(err)
 	t.Cleanup(func() {
-		for _, err := range []error{records.Close(), service.inbox.Close(), service.Store.Close()} {
+		for _, err := range []error{records.Close(), service.Store.Close()} {
 			if err != nil {
 				t.Error(err)
 			}
@@ -162,8 +157,8 @@ func TestInvalidFindPaidRequestsAreRefused(t *testing.T) {
 
 // importList evaluates and records an import. subjects is the number of entries in the list, and
 // subjectsInPayments is how many of them appeared in recent payments. It returns whether the import
-// is unusual, and the ID of any inbox entry created.
-func (service *testService) importList(t *testing.T, list string, subjects, subjectsInPayments uint64, confirmed bool) (unusual bool, entryID string) {
+// is unusual.
+func (service *testService) importList(t *testing.T, list string, subjects, subjectsInPayments uint64) (unusual bool) {
 	t.Helper()
 	// ImportShare says what share of a list appeared in recent payments.
 	importCounts := &apiv1.ImportShare{List: list, Subjects: subjects, Paid: subjectsInPayments}
@@ -171,13 +166,11 @@ func (service *testService) importList(t *testing.T, list string, subjects, subj
 	if err != nil {
 		t.Fatal(err)
 	}
-	from := uint64(service.At.UnixMilli())
-	recorded, err := service.NoteImport(t.Context(), &apiv1.NoteImportRequest{Share: importCounts, Kind: "merchant", SinceMs: 7, Confirmed: confirmed, From: from, To: from + 6})
-	if err != nil {
+	if _, err := service.NoteImport(t.Context(), &apiv1.NoteImportRequest{Share: importCounts}); err != nil {
 		t.Fatal(err)
 	}
 	service.At = service.At.Add(24 * time.Hour)
-	return verdict.Unusual, recorded.Entry
+	return verdict.Unusual
 }
 
 // If customers have recently paid many subjects of a blacklist, the list probably contains honest
@@ -198,8 +191,8 @@ func TestUnusualImportsAreRecognised(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			service := newTestService(t, nil)
 			for i, step := range steps {
-				if unusual, entryID := service.importList(t, "black-own-1", step.subjects, step.subjectsInPayments, false); unusual != step.unusual || (entryID != "") != unusual {
-					t.Errorf("import %d: %d of %d: unusual %t, entry %q", i, step.subjectsInPayments, step.subjects, unusual, entryID)
+				if unusual := service.importList(t, "black-own-1", step.subjects, step.subjectsInPayments); unusual != step.unusual {
+					t.Errorf("import %d: %d of %d: unusual %t", i, step.subjectsInPayments, step.subjects, unusual)
 				}
 			}
 		})
@@ -208,31 +201,20 @@ func TestUnusualImportsAreRecognised(t *testing.T) {
 
 func TestConfirmedImportBecomesBaseline(t *testing.T) {
 	service := newTestService(t, nil)
-	_, entryID := service.importList(t, "a", 1000, 300, false)
-	want := &apiv1.InboxEntry{What: "import_hits_payees", State: inbox.StateNew, Kind: "merchant", Count: 300, Subjects: 1000, SinceMs: 7}
-	if e := service.inbox.Get(entryID); e.GetWhat() != want.What || e.State != want.State || e.Kind != want.Kind || e.Count != want.Count || e.Subjects != want.Subjects ||
-		e.SinceMs != want.SinceMs || e.UndoFrom == 0 || e.UndoTo != e.UndoFrom+6 {
-		t.Errorf("got entry %v, want %v", e, want)
-	}
-	if unusual, _ := service.importList(t, "a", 1000, 310, false); !unusual {
-		t.Error("an unconfirmed import was used as a baseline")
-	}
-	if _, err := service.inbox.Handle(entryID, inbox.StateDone, "Li", risk.FoundCorrect.String()); err != nil {
+	unconfirmed, _ := (&apiv1.KeptImports{Imports: []*apiv1.KeptImport{{Subjects: 1000, Paid: 300, Entry: "import-1-7"}}}).MarshalVT()
+	if err := service.lists.Put(shared.Record{ID: "a", Value: string(unconfirmed)}); err != nil {
 		t.Fatal(err)
 	}
+	if !service.importList(t, "a", 1000, 310) {
+		t.Error("a stored, unconfirmed import was used as a baseline")
+	}
 	for range 2 * maxSavedImports {
-		if unusual, _ := service.importList(t, "a", 1000, 310, false); unusual {
+		if service.importList(t, "a", 1000, 310) {
 			t.Fatal("the list is unusual although a person has confirmed it")
 		}
 	}
-	if unusual, entryID := service.importList(t, "b", 1000, 300, true); !unusual || entryID != "" {
-		t.Errorf("import confirmed in advance: got unusual = %t and entry %q, want true and no entry", unusual, entryID)
-	}
-	if unusual, _ := service.importList(t, "b", 1000, 300, false); unusual {
-		t.Error("an import confirmed in advance was not used as a baseline")
-	}
-	service.importList(t, "", 1000, 300, true)
-	if unusual, _ := service.importList(t, "", 1000, 300, false); !unusual {
+	service.importList(t, "", 1000, 300)
+	if !service.importList(t, "", 1000, 300) {
 		t.Error("imports without a list name are compared with each other")
 	}
 }

@@ -11,7 +11,6 @@ import (
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/node/base/env"
 	"github.com/risknet/risknet/node/base/shared"
-	"github.com/risknet/risknet/risk"
 )
 
 // A subject is an entry of the imported blacklist. It is "paid" if it appeared in one of the
@@ -80,15 +79,8 @@ func isUnusual(counts *apiv1.ImportShare, baseline []*apiv1.KeptImport) bool {
 		(float64(counts.Paid)*float64(subjects) >= unusualFactor*float64(paid)*float64(counts.Subjects) || counts.Paid >= unusualFactor*maxPaid)
 }
 
-// baselineImports returns a list's earlier imports, except unusual imports that nobody has
-// confirmed.
+// baselineImports returns a list's earlier imports. One with an inbox entry was unusual and unconfirmed, and does not count.
 func (s *Service) baselineImports(listName string) ([]*apiv1.KeptImport, error) {
-	saved, err := s.savedImports(listName)
-	return slices.DeleteFunc(saved, func(previous *apiv1.KeptImport) bool { return previous.Entry != "" && !s.isConfirmed(previous.Entry) }), err
-}
-
-// savedImports returns all remembered imports of a list.
-func (s *Service) savedImports(listName string) ([]*apiv1.KeptImport, error) {
 	record, ok := s.lists.Get(listName)
 	if !ok || listName == "" {
 		return nil, nil
@@ -97,58 +89,22 @@ func (s *Service) savedImports(listName string) ([]*apiv1.KeptImport, error) {
 	if err := saved.UnmarshalVT([]byte(record.Value)); err != nil {
 		return nil, env.InternalError(fmt.Errorf("imports: %w", err))
 	}
-	return saved.Imports, nil
+	return slices.DeleteFunc(saved.Imports, func(previous *apiv1.KeptImport) bool { return previous.Entry != "" }), nil
 }
 
-// isConfirmed reports whether a user closed an unusual import's inbox entry as correct.
-func (s *Service) isConfirmed(entryID string) bool {
-	return entryID != "" && s.inbox.Get(entryID).GetResult() == risk.FoundCorrect.String()
-}
-
-// NoteImport records an import, and creates an inbox entry if it is unusual. The entry is created
-// first, so that a crash in between cannot add an unreviewed import to the baseline.
+// NoteImport adds an import to the baseline of its list.
 func (s *Service) NoteImport(ctx context.Context, req *apiv1.NoteImportRequest) (*apiv1.NoteImportResponse, error) {
 	counts := req.GetShare()
-	if err := validateCounts(counts); err != nil {
-		return nil, err
-	}
-	if _, err := env.ParseOptional(req.Kind, risk.ParseKind); err != nil {
-		return nil, rpcerror.From(err, problem.Invalid)
+	if err := validateCounts(counts); err != nil || counts.List == "" {
+		return &apiv1.NoteImportResponse{}, err
 	}
 	s.lists.Refresh(ctx)
-	baseline, err := s.baselineImports(counts.GetList())
-	if err != nil {
-		return nil, err
-	}
-	resp := &apiv1.NoteImportResponse{}
-	if isUnusual(counts, baseline) && !req.Confirmed {
-		resp.Entry = fmt.Sprintf("import-%d-%d", req.From, req.To)
-		if err := s.inbox.Put(resp.Entry, func(e *apiv1.InboxEntry) bool {
-			e.What, e.Kind, e.Count, e.Subjects = "import_hits_payees", req.Kind, uint32(counts.Paid), counts.Subjects
-			e.SinceMs, e.UndoFrom, e.UndoTo = req.SinceMs, req.From, req.To
-			return true
-		}); err != nil {
-			return nil, err
-		}
-	}
-	if counts.GetList() == "" {
-		return resp, nil
-	}
-	return resp, s.saveImport(counts, resp.Entry)
-}
-
-func (s *Service) saveImport(counts *apiv1.ImportShare, entryID string) error {
-	return s.lists.Change(func() ([]shared.Record, error) {
-		saved, err := s.savedImports(counts.List)
+	return &apiv1.NoteImportResponse{}, s.lists.Change(func() ([]shared.Record, error) {
+		saved, err := s.baselineImports(counts.List)
 		if err != nil {
 			return nil, err
 		}
-		for _, previous := range saved {
-			if s.isConfirmed(previous.Entry) {
-				previous.Entry = "" // stay confirmed even after the inbox entry expires
-			}
-		}
-		saved = append(saved, &apiv1.KeptImport{Subjects: counts.Subjects, Paid: counts.Paid, Entry: entryID})
+		saved = append(saved, &apiv1.KeptImport{Subjects: counts.Subjects, Paid: counts.Paid})
 		value, err := (&apiv1.KeptImports{Imports: saved[max(0, len(saved)-maxSavedImports):]}).MarshalVT()
 		return []shared.Record{{ID: counts.List, Value: string(value), EndsAt: s.Now().Add(listRetention).UnixMilli()}}, err
 	})
