@@ -290,8 +290,8 @@ func (c existingCases) add(l *apiv1.Listing, key listingKey, isInFile, hasEnded 
 // remains also belongs to another case, which the file contains in full. This happens, for example,
 // when a record's phone number changes.
 //
-// A case is kept if it has a kind of identifier that the file does not use, because such a case
-// came from another source.
+// A case is kept if it has a kind of identifier that the file does not use, because the file may be
+// a partial export, or the case may have come from another source.
 func (c existingCases) addEnded(run *importRun, result *comparison) {
 	inFullCase := map[listingKey]bool{} // identifiers of cases that are complete in the file
 	for _, entry := range c {
@@ -307,8 +307,11 @@ func (c existingCases) addEnded(run *importRun, result *comparison) {
 		}
 		isListedElsewhere := !slices.ContainsFunc(entry.keysInFile, func(key listingKey) bool { return !inFullCase[key] })
 		switch {
-		case len(entry.keysInFile) == entry.size || len(entry.keysInFile)+entry.endedCount+len(entry.dropped) < entry.size:
-			// Keep the case: it is complete in the file, or came from another source.
+		case len(entry.keysInFile) == entry.size:
+		case len(entry.keysInFile)+entry.endedCount+len(entry.dropped) < entry.size:
+			if len(entry.keysInFile) == 1 && !isListedElsewhere { // a report of one identifier renews its case
+				result.casesWithoutColumn++
+			}
 		case entry.endedCount > 0:
 			result.ended = append(result.ended, entry.listing)
 		case !run.Sync && (entry.needsSync || !slices.ContainsFunc(entry.keysInFile, run.isSoleIdentifier)):

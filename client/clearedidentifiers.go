@@ -34,22 +34,17 @@ func (run *importRun) omitClearedUnderAnyKey(row Row, report *Report, parts []ca
 	return run.withoutCleared(row, parts, tokens, index)
 }
 
-// omitCleared removes the cleared identifiers from a command's records, and reports whether there were any.
+// omitCleared removes the cleared identifiers and subjects from a command, and reports whether there were any.
 func (run *importRun) omitCleared(command *pendingCommand, compared comparedRecords) (hasChanged bool, err error) {
-	if records := command.countRecords(); run.node == nil || records == len(command.items) || records == len(compared.matches) {
+	if run.node == nil || command.countRecords() == len(compared.matches) {
 		return false, nil
 	}
 	reduced := newPendingCommand()
 	for start, end := 0, 0; start < len(command.items); start = end {
 		end = reportEnd(command.items, start)
 		row, parts := command.sourceRows[start], command.parts(start, end)
-		_, isMatched := compared.matches[start]
-		if d, isKnown := compared.differences[start]; len(parts) > 1 && !isMatched && (!isKnown || d.IsPartlyListed || d.Refusal == risk.Cleared) {
-			index, err := run.findListingsOf(parts)
-			if err == nil {
-				parts, err = run.withoutCleared(row, parts, keyTokens(parts), index)
-			}
-			if err != nil {
+		if _, isMatched := compared.matches[start]; !isMatched {
+			if parts, err = run.omitClearedFromRecord(row, parts, compared.differences[start]); err != nil {
 				return false, err
 			}
 		}
@@ -58,6 +53,32 @@ func (run *importRun) omitCleared(command *pendingCommand, compared comparedReco
 	hasChanged = len(reduced.items) < len(command.items)
 	*command = *reduced
 	return hasChanged, nil
+}
+
+// omitClearedFromRecord returns no parts if it has rejected the record. d is nil if the record was not compared.
+func (run *importRun) omitClearedFromRecord(row Row, parts []casePart, d *risk.Difference) ([]casePart, error) {
+	if len(parts) > 1 && (d == nil || d.IsPartlyListed || d.Refusal == risk.Cleared) {
+		index, err := run.findListingsOf(parts)
+		if err == nil {
+			parts, err = run.withoutCleared(row, parts, keyTokens(parts), index)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	if run.isSingleReport() || d != nil && d.Status != risk.Created {
+		return parts, nil
+	}
+	tokens := keyTokens(parts)
+	index, err := run.lookupIfCleared(parts, tokens)
+	if err != nil {
+		return nil, err
+	}
+	rejection, err := run.refuseCleared(index, parts, tokens)
+	if rejection != nil {
+		return nil, run.rejectAccepted(row, rejection)
+	}
+	return parts, err
 }
 
 // findListingsOf returns our listings under the tokens that a record is about to be sent with.
@@ -70,14 +91,19 @@ func (run *importRun) findListingsOf(parts []casePart) (*earlierListings, error)
 
 // matchAllTypes is like matchListings, but for any list and risk code, because a correction of these is no new evidence.
 func (run *importRun) matchAllTypes(index *earlierListings, parts []casePart, tokens [][]risk.TokenLookup) (matches []earlierMatch) {
-	retyped := slices.Clone(parts)
 	for _, listed := range index.types {
-		for i := range retyped {
-			retyped[i].item.List, retyped[i].item.Code = listed.list, listed.code
-		}
-		matches = append(matches, run.matchListings(index, retyped, tokens)...)
+		matches = append(matches, run.matchListings(index, withType(parts, listed), tokens)...)
 	}
 	return matches
+}
+
+// withType returns a copy of a record with another list and risk code.
+func withType(parts []casePart, listed listingKey) []casePart {
+	parts = slices.Clone(parts)
+	for i := range parts {
+		parts[i].item.List, parts[i].item.Code = listed.list, listed.code
+	}
+	return parts
 }
 
 // wasCleared reports whether m stands for a clearing of its identifier. A listing that has merely ended after a

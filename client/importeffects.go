@@ -12,6 +12,8 @@ type ImportEffects struct {
 	Terminations []string
 	// Later lists the IDs of the listings that were kept, because they are later than the file's removals.
 	Later []string
+	// CasesWithoutColumn counts the cases that were renewed with an identifier for which the file has no column.
+	CasesWithoutColumn int
 	// HeldBack is the import's error if the records were imported, but a safeguard has kept the listings to lift.
 	HeldBack error
 	// KeptOnlyRefused is set if HeldBack reports only refused removals that are due. All other lifts were sent.

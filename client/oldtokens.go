@@ -80,8 +80,8 @@ func (run *importRun) findDecisions(parts []casePart, tokens [][]risk.TokenLooku
 	if len(staying) > 0 {
 		return staying, nil
 	}
-	if cleared := findClearing(matches, reports, parts[0].item.Origin); len(cleared) > 0 {
-		return cleared, nil
+	if cleared := findClearing(matches, reports, parts[0].item.Origin); cleared != nil && cleared.isOld {
+		return []earlierMatch{*cleared}, nil
 	}
 	if !slices.ContainsFunc(reports, func(r earlierReport) bool { return r[0].isCurrent }) {
 		return index.findOldRuling(tokens[0]), nil
@@ -155,9 +155,9 @@ func (run *importRun) mustStay(r earlierReport) (bool, error) {
 	return run.hasLink(r)
 }
 
-// findClearing returns the latest cleared listing of a record's subject, if it has an older token and still
+// findClearing returns the latest cleared listing of a record's subject, if it still
 // applies. As in package risk, the subject is the first identifier, and all our own lists are one source.
-func findClearing(matches []earlierMatch, reports []earlierReport, origin risk.Origin) []earlierMatch {
+func findClearing(matches []earlierMatch, reports []earlierReport, origin risk.Origin) *earlierMatch {
 	var latest *earlierMatch
 	for i := range matches {
 		m := &matches[i]
@@ -165,7 +165,7 @@ func findClearing(matches []earlierMatch, reports []earlierReport, origin risk.O
 			latest = m
 		}
 	}
-	if latest == nil || !latest.isOld {
+	if latest == nil {
 		return nil
 	}
 	for _, r := range reports {
@@ -173,7 +173,7 @@ func findClearing(matches []earlierMatch, reports []earlierReport, origin risk.O
 			return nil // the network has accepted this record despite the clearing
 		}
 	}
-	return []earlierMatch{*latest}
+	return latest
 }
 
 // hasSource reports whether a clearing of the listing applies to reports of this origin.

@@ -98,6 +98,8 @@ type comparison struct {
 	later           []string         // kept, because they are later than the file's removals
 	refusal         error            // why a listing was kept despite its row's date of removal
 
+	casesWithoutColumn int // see [ImportEffects]
+
 	hasUnnamed                bool  // a missing listing belongs to no named list
 	hasFutureRefusal          bool  // a refused date of removal has not come yet
 	oldestKept, newestDropped int64 // report times, in Unix milliseconds
@@ -128,6 +130,7 @@ func (run *importRun) liftRemoved(ctx context.Context, rows *RowReader) error {
 		return problem.InField("sync", err)
 	}
 	run.Effects.Terminations, run.Effects.Later = found.terminations, found.later
+	run.Effects.CasesWithoutColumn = found.casesWithoutColumn
 	if err := run.liftReplaced(ctx, found.replacedByCopy); err != nil {
 		return err
 	}

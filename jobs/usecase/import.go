@@ -238,6 +238,7 @@ func (p *ImportPlan) Apply(ctx context.Context, author *client.Author, watcher I
 	}
 	result.Warnings.addKeptTerminations(importer.Effects.Terminations)
 	result.Warnings.addLaterListings(importer.Effects.Later)
+	result.Warnings.addCasesWithoutColumn(importer.Effects.CasesWithoutColumn)
 	p.warnOfClearedCells(&result.Warnings, importer.Effects.Cleared)
 	p.recordComparison(ctx, &result)
 	if err == nil && result.HeldBack == nil && result.Ended+result.Rejected == result.Read {

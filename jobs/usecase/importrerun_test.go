@@ -69,6 +69,14 @@ func TestRepeatedImports(t *testing.T) {
 		}
 	})
 
+	t.Run("an empty file without a kind names the cause", func(t *testing.T) {
+		for _, text := range []string{"", "\ufeff\r\n\r\n", "# no rows\n"} {
+			if _, err := importOf(0, "fraud.csv", text).Plan(t.Context(), c); problem.FieldOf(err) != "file" {
+				t.Errorf("%q: got %v, want a refusal of the file", text, err)
+			}
+		}
+	})
+
 	t.Run("an older file ends no entry of an own list", func(t *testing.T) {
 		for _, step := range []struct {
 			count, hoursOld int

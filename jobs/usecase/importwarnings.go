@@ -159,6 +159,12 @@ func (w *Warnings) addLaterListings(ids []string) {
 	}
 }
 
+func (w *Warnings) addCasesWithoutColumn(count int) {
+	if count > 0 {
+		w.add(WarnListingsKept, i18n.Textf("identifiers for which the file has no column stay listed (cases: %d); to end them, keep the column and empty its cells", count))
+	}
+}
+
 func (w *Warnings) addSuspended(result *client.ImportResult) {
 	listings := i18n.Count(result.Suspended, "listing")
 	switch result.Suspended {
