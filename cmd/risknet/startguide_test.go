@@ -82,7 +82,7 @@ var guideReplacements = strings.NewReplacer(
 	"COMPLAINT", `"$(last_printed_id complaint)"`,
 	"127.0.0.1:70", "127.0.0.1:141",
 	"--dir founding", "--dir founding --raft 127.0.0.1:14101 --api 127.0.0.1:14102 --http 127.0.0.1:14103",
-	`tls="founding/payments"`, `tls="founding/payments", deadline=60`,
+	`/payments"`, `/payments", deadline=60`,
 	"from risknet import", "from risknet import _shadow\n_shadow._CLOSE_SECONDS = 60\nfrom risknet import",
 )
 
