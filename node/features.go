@@ -128,7 +128,7 @@ func (n *Node) openFeatures() (err error) {
 	if f.links, err = links.Open(f.env, f.shared, n.store, n.checker, f.inbox.Box); err != nil {
 		return err
 	}
-	if f.imports, err = imports.New(f.env, f.shared, f.lookback, n.store, n.checker, f.inbox); err != nil {
+	if f.imports, err = imports.New(f.env, f.shared, f.lookback, n.store, n.checker); err != nil {
 		return err
 	}
 	if f.complaints, err = complaints.New(f.env, f.shared, n.store, n.checker, f.inbox); err != nil {

@@ -45,7 +45,7 @@ type Service struct {
 }
 
 // New returns a Service. The state must already be open.
-func New(e *env.Env, records *shared.Store, journal Journal, state State, checker *check.Checker, _ ...any) (*Service, error) {
+func New(e *env.Env, records *shared.Store, journal Journal, state State, checker *check.Checker) (*Service, error) {
 	lists, err := records.Open(shared.Kind{Name: "imports", MaxRecords: maxLists, MaxBytes: maxLists * maxListBytes, TombstoneRetention: 48 * time.Hour})
 	return &Service{Env: e, journal: journal, state: state, checker: checker, lists: lists}, err
 }
