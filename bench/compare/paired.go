@@ -44,7 +44,9 @@ type pairing struct {
 	withWindows bool // adds rules on windows to the starter rules
 	isVerifying bool // stores identity checks
 	hasSibling  bool // each side has two nodes of one institution, which share the callers
-	rows        []pairedRow
+	// declares compares this tree with ten more counted subjects to itself, instead of to the release.
+	declares bool
+	rows     []pairedRow
 }
 
 var pairings = []pairing{
@@ -58,6 +60,7 @@ var pairings = []pairing{
 		{name: "paired-sibling-batch", checks: 12_800, load: batchedPayments},
 		{name: "paired-sibling-json", checks: 4_000, load: singlePayments},
 	}},
+	{name: "declared", declares: true, rows: []pairedRow{{name: "paired-declared", checks: 76_800, load: batchedGRPC}}},
 	{name: "transports", rows: []pairedRow{
 		{name: "paired-batch", checks: 76_800, load: batchedGRPC},
 		{name: "paired-json-batch", checks: 19_200, load: batchedJSON},
@@ -66,15 +69,22 @@ var pairings = []pairing{
 	}},
 }
 
-func (r pairedRow) resultRows() []row {
-	rows := []row{{name: r.name, peer: pairedRelease, unit: "µs"}}
+func (p pairing) peer() string {
+	if p.declares {
+		return "no counters"
+	}
+	return pairedRelease
+}
+
+func (r pairedRow) resultRows(peer string) []row {
+	rows := []row{{name: r.name, peer: peer, unit: "µs"}}
 	if r.redisRow != "" {
 		rows = append(rows, row{name: r.redisRow, peer: "Redis", unit: "µs"})
 	}
 	if r.isPython {
 		return rows
 	}
-	return append(rows, row{name: r.memoryRowName(), peer: pairedRelease, unit: "MiB"})
+	return append(rows, row{name: r.memoryRowName(), peer: peer, unit: "MiB"})
 }
 
 func (r pairedRow) memoryRowName() string { return r.name + "-anon" }
@@ -84,7 +94,7 @@ func isPairedRow(name string) bool { return strings.HasPrefix(name, allPairedRow
 func (o *options) selectedPairings() (selected []pairing) {
 	for _, p := range pairings {
 		p.rows = slices.DeleteFunc(slices.Clone(p.rows), func(r pairedRow) bool {
-			return !o.selects(row{name: allPairedRows}) && !slices.ContainsFunc(r.resultRows(), o.selects)
+			return !o.selects(row{name: allPairedRows}) && !slices.ContainsFunc(r.resultRows(p.peer()), o.selects)
 		})
 		if len(p.rows) > 0 {
 			selected = append(selected, p)
@@ -132,7 +142,7 @@ type rowTurns struct {
 }
 
 func (run *pairedRun) runPairing(ctx context.Context, p pairing) error {
-	c := &contest{pairedRun: run, pairing: p, sides: [2]*pairedSide{{version: pairedRelease}, {version: currentVersion}}}
+	c := &contest{pairedRun: run, pairing: p, sides: [2]*pairedSide{{version: p.peer()}, {version: currentVersion}}}
 	defer c.close()
 	warmUpErr := c.warmUp(ctx)
 	for _, r := range p.rows {
@@ -140,7 +150,7 @@ func (run *pairedRun) runPairing(ctx context.Context, p pairing) error {
 		if err == nil {
 			turns, err = c.measureRow(ctx, r, run.runCount)
 		}
-		if err := run.recordRow(r, turns, err); err != nil {
+		if err := run.recordRow(r, p.peer(), turns, err); err != nil {
 			return err
 		}
 	}
@@ -166,18 +176,23 @@ func (c *contest) warmUp(ctx context.Context) error {
 	return err
 }
 
-func (c *contest) start(ctx context.Context) error {
+func (c *contest) start(ctx context.Context) (err error) {
 	c.machine.Lock()
 	defer c.machine.Unlock()
-	release, err := c.programs.release(ctx, c.current.dir, pairedRelease)
-	if err != nil {
-		return err
+	peer := c.current
+	if !c.declares {
+		if peer, err = c.programs.release(ctx, c.current.dir, pairedRelease); err != nil {
+			return err
+		}
 	}
-	for i, program := range []*program{release, c.current} {
+	for i, program := range []*program{peer, c.current} {
 		c.sides[i].customers = c.importListingCount
 		if err := c.sides[i].prepare(ctx, program, c.pairing); err != nil {
 			return fmt.Errorf("%s: %w", c.sides[i].version, err)
 		}
+	}
+	if c.declares {
+		return c.sides[1].declareCounters(ctx)
 	}
 	if !slices.ContainsFunc(c.pairing.rows, func(r pairedRow) bool { return r.redisRow != "" }) {
 		return nil
@@ -203,7 +218,7 @@ func (c *contest) measureRow(ctx context.Context, r pairedRow, pairs int) (rowTu
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	printTurns(os.Stdout, r.name, pairedRelease, turns.sides)
+	printTurns(os.Stdout, r.name, c.peer(), turns.sides)
 	printAgainstRedis(os.Stdout, r.name, turns)
 	return turns, nil
 }
@@ -245,10 +260,10 @@ func (c *contest) takeTurns(ctx context.Context, r pairedRow, pairs int) (turns 
 func sideOfTurn(i int) int { return (i + i/2) % 2 }
 
 // recordRow records each pair as a run, or else one failed run.
-func (run *pairedRun) recordRow(r pairedRow, turns rowTurns, failure error) error {
+func (run *pairedRun) recordRow(r pairedRow, peer string, turns rowTurns, failure error) error {
 	run.mu.Lock()
 	defer run.mu.Unlock()
-	rows := r.resultRows()
+	rows := r.resultRows(peer)
 	if failure != nil {
 		return run.results.record(rows, func() (_, _ valuesByRow, _ error) { return nil, nil, failure })
 	}

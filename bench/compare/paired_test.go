@@ -93,7 +93,7 @@ func TestAWrongAnswerFailsATurn(t *testing.T) {
 }
 
 func TestRowsSelectOnlyThePairingsThatTheyNeed(t *testing.T) {
-	for rows, want := range map[string][]int{"": {2, 2}, "paired": {4, 2, 4}, "payment-json-cpu,paired-unary-anon": {1, 1}, "unary": nil} {
+	for rows, want := range map[string][]int{"": {2, 2, 1}, "paired": {4, 2, 1, 4}, "payment-json-cpu,paired-unary-anon": {1, 1}, "unary": nil} {
 		var got []int
 		for _, p := range (&options{rows: rows}).selectedPairings() {
 			got = append(got, len(p.rows))

@@ -36,7 +36,7 @@ func rowNames() (names []string) {
 	}
 	for _, p := range pairings {
 		for _, paired := range p.rows {
-			for _, r := range paired.resultRows() {
+			for _, r := range paired.resultRows(p.peer()) {
 				names = append(names, r.name)
 			}
 		}
