@@ -201,7 +201,7 @@ func (r *Report) parseUntil(text string) (int64, error) {
 		return 0, problem.Errorf("%q is neither a duration nor a time; write 30d, 3 months, 2026-12-31 or permanent", text)
 	case at <= r.now.UnixMilli():
 		r.hasPastExpiry = true
-		return 0, problem.Errorf("%q is %s, which is in the past; write 720h, 30d or a future date",
+		return 0, problem.Errorf("%q is %s, which is in the past; use a future date",
 			text, time.UnixMilli(at).In(r.now.Location()).Format(time.DateOnly))
 	}
 	return at, nil

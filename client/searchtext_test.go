@@ -76,6 +76,17 @@ func TestParseSearchInterpretations(t *testing.T) {
 	}
 }
 
+func TestWholeLineMayBeAnOrderNumber(t *testing.T) {
+	for text, want := range map[string]string{
+		"12.7": "12.7", "订单001": "订单001", "退款-7": "退款-7",
+		"T-1": "", "招商银行": "", "订单 001": "", "订单13800138000": "", "商户0102/4711": "", "13800138000": "",
+	} {
+		if list, err := client.ParseSearch(text); err != nil || list[0].WholeOrder != want {
+			t.Errorf("%s: got %+v (%v), want %q", text, list, err, want)
+		}
+	}
+}
+
 func TestEachLineIsSearchedSeparately(t *testing.T) {
 	list, err := client.ParseSearch("\r\n T-1 \r\n\n'T-2\nT-1.\n")
 	if err != nil || len(list) != 2 || list[0].Order != "T-1" || list[1].Order != "T-2" {

@@ -221,7 +221,7 @@ func TestVerificationPageCountsNewEntries(t *testing.T) {
 }
 
 func TestMembersCannotVerifyLedger(t *testing.T) {
-	wantTexts(t, openConsole(t, &fakeNode{}, "").get(400, "verify"), "profile: this is a member", "only the auditor and the hub")
+	wantTexts(t, openConsole(t, &fakeNode{}, "").get(400, "verify"), ">this is a member", "only the auditor and the hub")
 }
 
 func TestLedgerShowsInstitutionsAndCommands(t *testing.T) {

@@ -222,10 +222,10 @@ func TestCheckFormKeepsInvalidInput(t *testing.T) {
 		name, wantErr string
 		fields        []string
 	}{
-		{"no subject", "subject: required", []string{"transaction_id", "T-7"}},
+		{"no subject", "“Identifier” is required", []string{"transaction_id", "T-7"}},
 		{"an amount without its currency", "“Currency” is required", []string{"transaction_id", "T-7", "amount_decimal", "12.50", "kind", "ip", "value", "203.0.113.9"}},
 		{"an invalid category code", "“Merchant category code”: ", []string{"transaction_id", "T-7", "mcc", "x", "kind", "ip", "value", "203.0.113.9"}},
-		{"an invalid identifier", "ip: ", []string{"transaction_id", "T-7", "kind", "ip", "value", "nowhere"}},
+		{"an invalid identifier", "“IP” is not an IP address", []string{"transaction_id", "T-7", "kind", "ip", "value", "nowhere"}},
 	} {
 		t.Run(tc.name, func(t *testing.T) { wantTexts(t, web.post(400, "ask", tc.fields...), tc.wantErr, `value="T-7"`) })
 	}

@@ -50,7 +50,7 @@ func TestDecisionSearchIncludesLastDay(t *testing.T) {
 		t.Errorf("got a period of %s, want two days", got)
 	}
 	wantTexts(t, web.get(400, "decisions?from=2026-12-31&to=2026-12-01"), "“Until” must be later than the start time")
-	wantTexts(t, web.get(400, "decisions?subject=phone"), "subject: the URL contains an invalid subject")
+	wantTexts(t, web.get(400, "decisions?subject=phone"), "“Identifier”: the URL contains an invalid subject")
 	wantTexts(t, web.get(400, "decisions?from=soon"), "“From”: ")
 }
 
@@ -69,7 +69,7 @@ func TestDecisionPageShowsFacts(t *testing.T) {
 func TestOutcomeIsRecordedForPayment(t *testing.T) {
 	node := &fakeNode{fakeRiskData: fakeRiskData{pastDecisions: pastDecisions("T-1")}}
 	web := openConsole(t, node, "")
-	wantTexts(t, web.post(400, "decisions/"+decisionID, "note", "called back"), "result: required; select the payment", `value="called back"`)
+	wantTexts(t, web.post(400, "decisions/"+decisionID, "note", "called back"), "“Result” is required; select the payment", `value="called back"`)
 	web.post(200, "decisions/"+decisionID, "result", "confirmed_fraud", "note", "called back")
 	node.pastDecisions = pastDecisions("")
 	web.post(200, "decisions/"+decisionID, "result", "approved")

@@ -66,7 +66,7 @@ func TestHoldsThatWaitForDecisionComeFirst(t *testing.T) {
 		t.Errorf("CSV ignores the page's filter: %s", table)
 	}
 	for _, page := range []string{"holds?kind=none", "holds.csv?kind=none"} {
-		wantTexts(t, web.get(400, page), "kind: must be")
+		wantTexts(t, web.get(400, page), "“Kind” must be")
 	}
 	wantTexts(t, web.get(200, "holds?lang=zh-CN"), "止付请求", "请决定是否止付")
 	wantTexts(t, web.get(200, "holds/a1"), "bank 的节点 n3 没有应答")

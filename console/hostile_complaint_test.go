@@ -89,7 +89,7 @@ func TestComplaintPagesRejectBadInput(t *testing.T) {
 	}
 	wantTexts(t, web.postWithDocument(400, "complaints/papers", "", "", "do", "object", "listing", "41.7", "ground", "because"), "ground")
 	wantTexts(t, web.postWithDocument(400, "complaints/papers", "", "", "do", "object", "listing", "41.7", "ground", "not_me", "note", strings.Repeat("x", 9000)), "at most 8192")
-	wantTexts(t, web.postWithDocument(400, "complaints/papers", "", "", "do", "object", "listing", "41.7", "ground", "not_me", "kept", "{"), "form: cannot be read")
+	wantTexts(t, web.postWithDocument(400, "complaints/papers", "", "", "do", "object", "listing", "41.7", "ground", "not_me", "kept", "{"), "“Form”: cannot be read")
 	tooManyPapers := []string{"do", "object", "listing", "41.7", "ground", "not_me"}
 	for range 21 {
 		tooManyPapers = append(tooManyPapers, "kept", `{"name":"a.pdf"}`)

@@ -229,7 +229,7 @@ func TestInstitutionListIsPaginated(t *testing.T) {
 	web := openConsole(t, node, "institutions")
 	wantTexts(t, web.get(200, "institutions"), "Page 1 of 3", "Weight of its reports", "Reports 9 · Errors counted 0", "98.7%", "Next page")
 	wantTexts(t, web.get(200, "institutions?stage=live&page=3"), "Page 3 of 3")
-	wantTexts(t, web.get(400, "institutions?page=4"), "page: must be from 1 to 3")
+	wantTexts(t, web.get(400, "institutions?page=4"), "“Page” must be from 1 to 3")
 	if rows := strings.Count(web.get(200, "institutions.csv"), "98.7%"); rows != 120 {
 		t.Errorf("got %d CSV rows, want 120", rows)
 	}

@@ -30,7 +30,7 @@ func TestInboxFilterAndPagination(t *testing.T) {
 	wantInOrder(t, page, `aria-current="true">All tasks 3,000<`, "Hold request 1,000", "Look-back 1,000", "Partner warning 1,000", "Page 1 of 30", "Next page")
 	wantInOrder(t, web.get(200, "inbox?all=no&what=holds&page=10"), `aria-current="true">Hold request 1,000<`, "Page 10 of 10")
 	wantInOrder(t, web.get(200, "inbox?all=no&what=holds&page=11"), "Page 10 of 10") // as if the last page had just become empty
-	wantTexts(t, web.get(400, "inbox?all=no&page=x"), "page: must be from 1 to 30")
+	wantTexts(t, web.get(400, "inbox?all=no&page=x"), "“Page” must be from 1 to 30")
 	wantTexts(t, web.get(200, "inbox?what=hold_asked"), "Hold the funds for 1,000 orders")
 }
 

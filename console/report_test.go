@@ -75,7 +75,7 @@ func TestReportStartsWithDryRun(t *testing.T) {
 	}
 	wantTexts(t, web.get(200, "report/0?lang=zh-CN"), "手机号：缺少国家代码", "确认报送 2 条")
 	web.get(200, "report/0?lang=en")
-	wantTexts(t, web.get(200, "report/0/rejects.csv"), `3,"phone: contains`, `"abc,"`)
+	wantTexts(t, web.get(200, "report/0/rejects.csv"), `3,"“Phone”: contains`, `"abc,"`)
 }
 
 func TestReportIsSentOnce(t *testing.T) {
@@ -142,7 +142,7 @@ func TestOnlyReportFormAcceptsLargeBody(t *testing.T) {
 		page = web.get(200, "report/0")
 	}
 	wantTexts(t, page, "Duplicates</dt><dd>1999")
-	wantTexts(t, web.post(400, "ask", "kind", "phone", "value", large), "form: cannot be read")
+	wantTexts(t, web.post(400, "ask", "kind", "phone", "value", large), "“Form”: cannot be read")
 }
 
 // Form errors use the page's language and the form's field labels.

@@ -125,7 +125,7 @@ func TestListingSearchCanBeResumed(t *testing.T) {
 	if node.listingFilter.EndsBeforeMs == 0 {
 		t.Error("default view does not filter for listings that end soon")
 	}
-	wantTexts(t, web.get(400, "listings?view=none"), "view: must be")
+	wantTexts(t, web.get(400, "listings?view=none"), "“View” must be")
 	wantTexts(t, web.get(400, "listings?code=x"), "“Risk type” must be the number")
 }
 
@@ -225,7 +225,7 @@ func TestExtendAndWithdrawNeedConfirmation(t *testing.T) {
 	web = openConsole(t, &withdrawingNode{node, len(node.sentCommands)}, "")
 	wantTexts(t, web.post(200, "listings/41.7/lift"+subjectQuery, "reason", "withdrawn"), "/undo?range=")
 	wantTexts(t, web.get(400, "listings/42.0"+subjectQuery), "this listing no longer exists")
-	wantTexts(t, web.get(400, "listings/41.7?subject=x"), "subject: the URL contains an invalid subject")
+	wantTexts(t, web.get(400, "listings/41.7?subject=x"), "“Identifier”: the URL contains an invalid subject")
 	wantTexts(t, web.get(400, "listings/x"), "must be a number like 131.0")
 }
 

@@ -15,7 +15,7 @@ func TestRulesPageShowsHitsAndRulesThatAreOff(t *testing.T) {
 	wantTexts(t, web.get(200, "rules?version=1"), "Rule set 1, not in force")
 	wantTexts(t, web.get(200, "rules?version=3"), "Rule set 3, previously in force")
 	wantTexts(t, web.get(200, "rules.csv?hits=24h"), "night-large,step_up,", ",off,0", ",7341")
-	wantTexts(t, web.get(400, "rules?version=x"), "version: invalid rule set number")
+	wantTexts(t, web.get(400, "rules?version=x"), ">invalid rule set number")
 	node.sets = &apiv1.RuleSetsResponse{}
 	wantTexts(t, web.get(200, "rules"), "No rule set is in force.")
 }

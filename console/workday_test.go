@@ -294,7 +294,7 @@ func TestAnOwnRuleIsBuiltAndBeginsInShadow(t *testing.T) {
 	after = textBetween(t, web.confirm(200, page), `name="after" value="`, `"`)
 	wantTexts(t, web.postFile(200, "own-rules", "", nil, "after", after, "shadow", "own/large-app"), "2.5%", "public_reason")
 	wantTexts(t, web.postFile(200, "own-rules", "", nil, "source", source, "after", after, "may_stop", "３％"), "3%")
-	wantTexts(t, web.post(400, "rules/new", largeAppRule...), "The rule cannot run")
+	wantTexts(t, web.post(400, "rules/new", largeAppRule...), "“Short name (Latin letters)”: another rule already has this name")
 	mistyped := strings.Replace(source, "payment.amount", "payment.amuont", 1)
 	wantTexts(t, web.postFile(400, "own-rules", "", nil, "source", mistyped, "do", "try"), `id="line-6" class="bad"`)
 }

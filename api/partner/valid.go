@@ -139,7 +139,7 @@ func validateAmount(m *apiv1.PartnerMessage) error {
 		return problem.Errorf("currency: %q is not an ISO 4217 currency code, such as CNY", m.Currency)
 	}
 	if m.Amount <= 0 {
-		return problem.Errorf("amount: %d must be more than 0, in minor units of the currency", m.Amount)
+		return problem.Errorf("amount: must be more than 0")
 	}
 	return nil
 }
@@ -164,7 +164,7 @@ func validateAdvanceApproval(m *apiv1.PartnerMessage) error {
 	case !risk.Currencies.Has(m.Currency):
 		return problem.Errorf("currency: %q is not an ISO 4217 currency code, such as CNY", m.Currency)
 	case m.Amount < 0:
-		return problem.Errorf("amount: %d must not be negative; use minor units of the currency, or 0 for no advance approval", m.Amount)
+		return problem.Errorf("amount: must not be negative; use 0 for no advance approval")
 	case m.Amount > 0 && (m.Hours == 0 || m.Hours > MaxHoldHours):
 		return problem.Errorf("hours: %d must be from 1 to %d", m.Hours, MaxHoldHours)
 	}

@@ -91,6 +91,9 @@ func (p *ImportPlan) openRows() (err error) {
 	}
 	isOnePerLine := p.Rows.Format() == client.FormatValues || p.Rows.Format() == client.FormatIPsum
 	if p.Template.Kind == 0 && isOnePerLine {
+		if strings.EqualFold(filepath.Ext(in.Name), ".xlsx") {
+			return problem.Usage.Errorf("file: the file is not a workbook, or it is damaged; save it again as .xlsx or CSV")
+		}
 		return unknownKindError(p.Rows.Peek())
 	}
 	hasSeveralLines := strings.ContainsAny(strings.TrimSpace(in.Value), "\r\n")

@@ -70,5 +70,5 @@ func explainErrors(handler web.Handler) web.Handler {
 }
 
 func showError(pc *web.Page, err error) error {
-	return pc.Render(web.StatusOf(err), "error.html", "Error", "", explainAuditError(pc, err))
+	return pc.ShowError(web.StatusOf(err), explainAuditError(pc, err))
 }

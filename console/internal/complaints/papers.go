@@ -66,6 +66,10 @@ func readFormWithAttachments(pc *web.Page) (form url.Values, err error) {
 	for range web.MaxFormParts {
 		part, err := parts.NextPart()
 		if errors.Is(err, io.EOF) {
+			papers, _ := parseHiddenPapers(form) // the handler reports this error
+			for i, paper := range papers {
+				pc.KeepFile("kept", form["kept"][i], paper.Name)
+			}
 			return form, nil
 		}
 		if err != nil {

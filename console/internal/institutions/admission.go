@@ -64,7 +64,7 @@ func (h *Handlers) admitInstitution(pc *web.Page) error {
 func (h *Handlers) writeApplicationOrAdmit(pc *web.Page, name, fileName string, text []byte) error {
 	key, err := admin.ReadPublicKey(fileName, text)
 	if err != nil {
-		return problem.InField("file", err)
+		return problem.InField("key", err)
 	}
 	role, err := risk.ParseInstitutionRole(pc.PostForm.Get("role"))
 	if err != nil {

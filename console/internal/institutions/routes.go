@@ -45,11 +45,8 @@ func (h *Handlers) Area() web.Area {
 			"GET /institutions/{reporter}/run/{task}": h.conformancePage,
 		},
 		Changes: web.Changes{
-			"POST /permits/ask": {Plan: h.planPermitRequest, Apply: h.requestPermit, Show: h.showPermits},
-			"POST /permits/change": {
-				Apply: h.signing.Sign(h.buildPermitCommand),
-				Show:  h.showPermits,
-			},
+			"POST /permits/ask":    {Plan: h.planPermitRequest, Apply: h.requestPermit, Show: h.showPermits},
+			"POST /permits/change": {Apply: h.signing.Sign(h.buildPermitCommand)},
 			"POST /institutions/request": {
 				MaxFileBytes: web.MaxFormBytes,
 				Preview:      h.previewRequest,
@@ -62,14 +59,8 @@ func (h *Handlers) Area() web.Area {
 				Apply:        h.admitInstitution,
 				Show:         h.showAdmission,
 			},
-			"POST /institutions/{reporter}/move": {
-				Apply: h.signing.Sign(h.buildStageCommand),
-				Show:  h.showInstitution,
-			},
-			"POST /institutions/{reporter}/purposes": {
-				Apply: h.signing.Sign(h.buildPurposesCommand),
-				Show:  h.showInstitution,
-			},
+			"POST /institutions/{reporter}/move":     {Apply: h.signing.Sign(h.buildStageCommand)},
+			"POST /institutions/{reporter}/purposes": {Apply: h.signing.Sign(h.buildPurposesCommand)},
 			"POST /institutions/{reporter}/report": {
 				MaxFileBytes: web.MaxFormBytes,
 				Apply:        h.handleConformance,

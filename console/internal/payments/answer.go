@@ -120,7 +120,7 @@ func (h *Handlers) NewAnswerView(pc *web.Page, response *apiv1.CheckResponse, su
 			AnswerReason: r,
 			SourceID:     cmp.Or(r.Rule, r.Listing),
 			RiskType:     pc.RiskTypeName(r.Code),
-			Text:         pc.Localize(r.Text, r.TextZH),
+			Text:         pc.ReasonText(r.Text, r.TextZH),
 		}
 		if r.Listing != "" {
 			reason.Text = listingNote(pc.Locale, &r)

@@ -42,7 +42,7 @@ type paymentView struct {
 	Amount           string
 	Channel          string
 	Payee            web.SubjectLink
-	CanRelease       bool // it may be a false positive
+	CanRelease       bool // it may be a false positive of a listing
 	CanVerify        bool
 	State            *web.Verdict // nil if nothing has happened since the decision
 	Verdict          web.Verdict
@@ -193,7 +193,8 @@ func (v *paymentView) addHeader(pc *web.Page, decision *apiv1.Decision) {
 	if payee := activity.PayeeOf(decision); payee != nil {
 		v.Payee = pc.LinkSubject(payee.Kind, payee.Tokens...)
 	}
-	v.CanRelease = usecase.MayBeFalsePositive(decision) && pc.Session.Role != web.RoleAuditor && pc.Session.CanWrite()
+	isReleasable := usecase.MayBeFalsePositive(decision) && usecase.Release{Decision: decision}.HasStoppingListing()
+	v.CanRelease = isReleasable && pc.Session.Role != web.RoleAuditor && pc.Session.CanWrite()
 }
 
 // paymentParties returns the payment's subjects, each with its number of listings.

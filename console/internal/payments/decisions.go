@@ -88,7 +88,7 @@ func listDecision(pc *web.Page, row DecisionRow) listedDecision {
 	if answer := row.decision.Answer; len(answer.GetReasons()) > 0 {
 		view := &AnswerView{Answer: apiv1.AnswerOf(answer)}
 		for _, r := range view.Answer.Reasons {
-			view.Reasons = append(view.Reasons, reasonView{AnswerReason: r, RiskType: pc.RiskTypeName(r.Code), Text: pc.Localize(r.Text, r.TextZH)})
+			view.Reasons = append(view.Reasons, reasonView{AnswerReason: r, RiskType: pc.RiskTypeName(r.Code), Text: pc.ReasonText(r.Text, r.TextZH)})
 		}
 		listed.Why = mainReasonSentence(pc.Locale, row.decision, view).Text
 	}
@@ -267,7 +267,11 @@ func readSearchForm(pc *web.Page) (url.Values, web.SubjectRow) {
 func (h *Handlers) showSearchFault(pc *web.Page, formErr error) error {
 	query, subject := readSearchForm(pc)
 	_, form, _ := parseDecisionFilter(query)
-	return showDecisions(pc, &decisionsView{Form: form, Subject: subject}, formErr)
+	page := &decisionsView{Form: form, Subject: subject}
+	if last, _ := web.ParseSubject(query.Get("subject")); last != nil {
+		page.EncodedSubject, page.SubjectLabel = query.Get("subject"), pc.SubjectLabel(last.Role, last.Kind)
+	}
+	return showDecisions(pc, page, formErr)
 }
 
 func (h *Handlers) decisionsCSV(pc *web.Page) error {

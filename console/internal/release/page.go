@@ -129,7 +129,7 @@ func describeObstacle(l web.Locale, obstacle usecase.ReleaseObstacle) causeView 
 
 func describeOtherReasons(l web.Locale, decision *apiv1.Decision) (views []causeView) {
 	for _, r := range (usecase.Release{Decision: decision}).OtherReasons() {
-		view := causeView{Advice: r.Advice, Text: l.Localize(r.Text, r.TextZh), LinkText: r.Rule}
+		view := causeView{Advice: r.Advice, Text: l.ReasonText(r.Text, r.TextZh), LinkText: r.Rule}
 		switch usecase.StopSourceOf(r) {
 		case usecase.StoppedByOwnRule:
 			view.Remedy = l.Translate("This is your own rule, and it still runs after a release. Change it, or exempt the customer with a named list.")

@@ -125,6 +125,9 @@ func (page *newRuleView) build(pc *web.Page) (*trialInput, error) {
 	if rule.ID == "" || rule.Reason.English == "" {
 		return nil, web.Errorf("id: a rule needs a short name and a reason, which appear in decisions; fill in both")
 	}
+	if page.hasRule(rule.ID) {
+		return nil, web.Errorf("id: another rule already has this name; choose a different one")
+	}
 	trial := &trialInput{IsOwn: page.IsOwn, After: page.after, Condition: page.Condition, FormURL: web.URL("rules/new", web.NormalizeQuery(pc.PostForm))}
 	source, err := page.addRule(pc.Locale, &rule)
 	if err != nil {
@@ -135,6 +138,12 @@ func (page *newRuleView) build(pc *web.Page) (*trialInput, error) {
 		trial.NewRule = rule.ID
 	}
 	return trial, nil
+}
+
+func (page *newRuleView) hasRule(id string) bool {
+	var set struct{ Rules []struct{ ID string } }
+	_ = yaml.Unmarshal(page.source, &set) // the set is in force, so it is valid
+	return slices.Contains(set.Rules, struct{ ID string }{id})
 }
 
 func (page *newRuleView) addRule(l web.Locale, rule *ruleText) ([]byte, error) {

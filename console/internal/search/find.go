@@ -85,8 +85,12 @@ func (h *Handlers) searchText(pc *web.Page, s *client.SearchText, isConfirmedOrd
 	case len(group.Hits) > 0:
 	case s.Listing != "":
 		group.MissingReason = h.listings.MissingListingReason(pc, s.Listing)
+	case tagPattern.MatchString(s.Text) && s.Text[0] == '#':
+		group.MissingReason = pc.Translate("A tag is found only after a page has shown it to you. Open the table that it comes from.")
 	case slices.Contains(names, pc.Translate("the ledger")):
 		group.MissingReason = h.ledgerEndHint(pc, s.Entry)
+	default:
+		group.MayHaveExpired = len(group.Failures) == 0 && slices.Contains(names, pc.Translate("payments"))
 	}
 	return group
 }
@@ -125,8 +129,16 @@ func (h *Handlers) searchSources(pc *web.Page, s *client.SearchText, isConfirmed
 		addSource("hold requests", h.findHoldsByOrder)
 		addSource("warnings", h.findWarnings)
 	}
+	if canSeePayments && s.WholeOrder != "" {
+		addSource("payments", func(pc *web.Page, s *client.SearchText) ([]searchHit, error) {
+			return h.findPayments(pc, &client.SearchText{Order: s.WholeOrder})
+		})
+	}
 	if isConfirmedOrderNumber {
 		return sources
+	}
+	if tagPattern.MatchString(s.Text) {
+		addSource("tags", h.findTagged)
 	}
 	if s.Listing != "" {
 		addSource("listings", h.findListing)

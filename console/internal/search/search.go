@@ -35,10 +35,11 @@ type resultGroup struct {
 	Hits []searchHit
 	// AsksIfOrder makes the page ask whether the text is an order number. The text is looked up
 	// as an order number only after the user confirms.
-	AsksIfOrder   bool
-	SearchedKinds string
-	Failures      []string // an error message for each kind of record that failed
-	MissingReason string   // why a ledger entry or listing was not found, if known
+	AsksIfOrder    bool
+	SearchedKinds  string
+	Failures       []string // an error message for each kind of record that failed
+	MissingReason  string   // why a ledger entry or listing was not found, if known
+	MayHaveExpired bool     // the text may be that of a payment that is no longer retained
 }
 
 // searchHit is one search result.

@@ -283,7 +283,7 @@ func reasonText(l web.Locale, r *apiv1.Reason) string {
 	if r.Rule == "" {
 		return l.Translate("Listed: %s", cmp.Or(l.RiskTypeName(r.Code), fmt.Sprint(r.Code)))
 	}
-	return cmp.Or(l.Localize(r.Text, r.TextZh), r.Text, r.Rule)
+	return cmp.Or(l.ReasonText(r.Text, r.TextZh), r.Text, r.Rule)
 }
 
 // hasMissingAnswers reports whether the node counted more checks than the page has read. A gap of

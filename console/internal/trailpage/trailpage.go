@@ -182,9 +182,12 @@ func (h Handlers) newRow(pc *web.Page, e trail.Entry) row {
 	return r
 }
 
-// pageTitle returns the title of a route's section in the menu, or else its path.
+// pageTitle returns the title of a route's section in the menu, or else its path without placeholders.
 func (h Handlers) pageTitle(pc *web.Page, route string) string {
 	_, path, _ := strings.Cut(route, " /")
+	if path == "{$}" {
+		path = h.Menu[0].Path()
+	}
 	entry, tab := h.FindMenuEntry(strings.TrimSuffix(path, ".csv"))
 	if i := slices.IndexFunc(entry.Tabs, func(s web.Section) bool { return s.Path == tab }); i >= 0 {
 		return pc.Translate(entry.Tabs[i].Title)
@@ -192,5 +195,6 @@ func (h Handlers) pageTitle(pc *web.Page, route string) string {
 	if web.FirstSegment(path) == "search" {
 		return pc.Translate("Search")
 	}
+	path, _, _ = strings.Cut(path, "/{")
 	return path
 }

@@ -27,9 +27,9 @@ type Change struct {
 	// nothing. It returns nil if one person may make this change.
 	Plan func(*Page) (*Plan, error)
 
-	// Show responds to an error of Preview or Apply. It shows the form again, with the user's input
-	// and the fault, which [Page.ExplainError] words with the label of its field. If Show is nil,
-	// the user sees the fault on a page of its own.
+	// Show responds to an error of Preview or Apply. It renders the form's page with the fault from
+	// [Page.ExplainError]. If Show is nil or fails, the user gets the page as they had opened it.
+	// Either way, the form keeps its input; see mistake.go.
 	Show func(pc *Page, fault error) error
 }
 
@@ -54,22 +54,21 @@ func (c Change) serve(pc *Page) error {
 	default:
 		err = c.Apply(pc)
 	}
-	if err == nil || c.Show == nil || errors.Is(err, ErrUnreadableForm) { // then there is no input to show again
+	if err == nil || errors.Is(err, ErrUnreadableForm) { // then there is no input to show again
 		return err
 	}
-	if c.Preview != nil && len(pc.File.Content) > 0 {
-		pc.keptFile = &Option{Value: pc.keepForm(), Text: pc.File.Name}
+	if c.Show != nil && c.Show(pc, err) == nil {
+		return nil
 	}
-	return c.Show(pc, err)
+	return err
 }
 
-func (c Change) readForm(pc *Page) (err error) {
+func (c Change) readForm(pc *Page) error {
 	if id := pc.URL.Query().Get("form"); id != "" && c.Preview != nil {
 		return pc.restoreKeptForm(id, c.ConfirmedBy)
 	}
 	if c.MaxFileBytes > 0 {
-		pc.File.Content, pc.File.Name, err = pc.readFormFile("file", c.MaxFileBytes)
-		if err != nil {
+		if err := pc.readFormWithFile(c.MaxFileBytes); err != nil {
 			return err
 		}
 		return pc.restoreKeptFile()

@@ -60,9 +60,11 @@ func (pc *Page) restoreKeptForm(id, confirmedBy string) error {
 	return err
 }
 
-// restoreKeptFile gives a corrected form the file that it had before; see the template "keptfile".
+const keptFileField = "kept_file"
+
+// restoreKeptFile gives a corrected form the file that it had before.
 func (pc *Page) restoreKeptFile() error {
-	id := pc.PostForm.Get("kept_file")
+	id := pc.PostForm.Get(keptFileField)
 	if id == "" || len(pc.File.Content) > 0 {
 		return nil
 	}

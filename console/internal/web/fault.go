@@ -67,6 +67,10 @@ func (l Locale) BaseErrorView(err error) *ErrorView {
 	if !l.Chinese {
 		return view
 	}
+	refused, isRefused := errors.AsType[*client.RefusedError](err)
+	if isRefused && refused.Receipt.TextZh != "" { // its Chinese text would show the code
+		return &ErrorView{Text: problem.ForConsole(refused.Receipt.TextZh, err)}
+	}
 	if problem.Chinese(err) != "" {
 		return &ErrorView{Text: problem.ForConsole(problem.ChineseAlone(err), err)}
 	}
@@ -76,7 +80,7 @@ func (l Locale) BaseErrorView(err error) *ErrorView {
 	if call, ok := errors.AsType[*client.CallError](err); ok {
 		view.Hint = l.callHint(call)
 	}
-	if refused, ok := errors.AsType[*client.RefusedError](err); ok {
+	if isRefused {
 		view.Hint = client.RefusalInChinese(refused.Receipt.Result)
 	}
 	return view
@@ -101,8 +105,8 @@ func (l Locale) ErrorText(err error) string {
 }
 
 // RejectReason explains why a record was rejected, in the user's language if possible.
-func (l Locale) RejectReason(reject *client.Reject) string {
-	return l.Localize(reject.InConsole())
+func (pc *Page) RejectReason(reject *client.Reject) string {
+	return pc.inFormWords(pc.Localize(reject.InConsole()))
 }
 
 var ErrNoPartnerRecord = Errorf("id: record not found; records are deleted six months after they are closed")

@@ -2,7 +2,6 @@ package web
 
 import (
 	"bytes"
-	"cmp"
 	"errors"
 	"io"
 	"maps"
@@ -14,6 +13,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // Field is a form input. If Terms is set, the input is a drop-down list of those values, with
@@ -95,16 +95,9 @@ type ConfirmView struct {
 }
 
 func (pc *Page) ShowConfirm(page *ConfirmView, err error) error {
-	status := http.StatusOK
-	if err != nil {
-		status = StatusOf(err)
-		for i := range page.Fields {
-			page.Fields[i].Value = cmp.Or(pc.PostForm.Get(page.Fields[i].Name), page.Fields[i].Value)
-		}
-	}
 	page.PostURL = URL(strings.TrimPrefix(pc.URL.Path, "/"), pc.URL.Query())
 	page.Error = pc.ExplainError(err)
-	return pc.Render(status, "confirm.html", page.Title, "", page)
+	return pc.Render(StatusOf(err), "confirm.html", page.Title, "", page)
 }
 
 // MaxFormParts limits the number of fields and files in a form.
@@ -118,41 +111,50 @@ func DiscardBody(r *http.Request) {
 	}
 }
 
-// readFormFile reads the file in the named form field into memory. The returned text is empty if
-// no file was selected.
-func (pc *Page) readFormFile(name string, limit int64) (text []byte, filename string, err error) {
-	tooLarge := func() error {
-		DiscardBody(pc.Request)
-		if limit < 1<<20 {
-			return Errorf("%s: the file exceeds this page's limit of %d KiB; choose a smaller file", name, limit>>10)
-		}
-		return Errorf("%s: the file exceeds this page's limit of %d MiB; split it or choose a smaller file", name, limit>>20)
-	}
-	if pc.ContentLength > limit+MaxFormBytes {
-		return nil, "", tooLarge()
-	}
+// readFormWithFile reads a form, and its field "file" into memory. It skips a file that is too large, so that
+// the other fields are not lost.
+func (pc *Page) readFormWithFile(limit int64) (tooLarge error) {
 	if body, ok := pc.Body.(*limitedBody); ok {
-		body.remaining = limit + MaxFormBytes
+		pc.Body = body.ReadCloser
 	}
-	if err := pc.ParseMultipartForm(limit + MaxFormBytes); err != nil { // never spills to disk
-		if _, isTooLarge := errors.AsType[*http.MaxBytesError](err); isTooLarge {
-			return nil, "", tooLarge()
-		}
-		return nil, "", ErrUnreadableForm
-	}
-	file, header, err := pc.FormFile(name)
-	if errors.Is(err, http.ErrMissingFile) {
-		return nil, "", nil
-	}
+	parts, err := pc.MultipartReader()
 	if err != nil {
-		return nil, "", ErrUnreadableForm
+		return ErrUnreadableForm
 	}
-	defer file.Close()
-	text, err = io.ReadAll(io.LimitReader(file, limit+1))
-	if int64(len(text)) > limit {
-		return nil, "", tooLarge()
+	pc.PostForm = url.Values{}
+	room := limit + MaxFormBytes // for all other fields
+	for range MaxFormParts {
+		part, err := parts.NextPart()
+		if errors.Is(err, io.EOF) {
+			return tooLarge
+		}
+		if err != nil {
+			break
+		}
+		content, err := io.ReadAll(io.LimitReader(part, max(limit, room)+1))
+		switch size := int64(len(content)); {
+		case err != nil:
+			return ErrUnreadableForm
+		case part.FormName() == "file" && size > limit:
+			tooLarge = fileTooLarge(limit)
+		case part.FormName() == "file":
+			pc.File = File{Name: part.FileName(), Content: content}
+		case size > room:
+			_, _ = io.Copy(io.Discard, pc.Body) // see DiscardBody
+			return ErrUnreadableForm
+		default:
+			room -= size
+			pc.PostForm.Add(part.FormName(), string(content))
+		}
 	}
-	return text, header.Filename, err
+	return ErrUnreadableForm
+}
+
+func fileTooLarge(limit int64) error {
+	if limit < 1<<20 {
+		return Errorf("%s: the file exceeds this page's limit of %d KiB; choose a smaller file", "file", limit>>10)
+	}
+	return Errorf("%s: the file exceeds this page's limit of %d MiB; split it or choose a smaller file", "file", limit>>20)
 }
 
 // Filled returns a copy of fields with the submitted values. Other fields keep their defaults.
@@ -179,7 +181,7 @@ func ParseColumns(text string) (columns []client.Column, err error) {
 	for _, part := range strings.FieldsFunc(text, func(r rune) bool { return r == ';' || r == '；' || r == '\n' }) {
 		column, err := client.ParseColumn(strings.TrimSpace(part))
 		if err != nil {
-			return nil, err
+			return nil, problem.InField(ColumnsField.Name, err)
 		}
 		columns = append(columns, column)
 	}

@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"encoding/hex"
 	"maps"
+	"slices"
 	"strings"
 	"sync"
 
+	"github.com/risknet/risknet/api/activity"
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console/merchants"
@@ -18,6 +20,7 @@ import (
 type KnownIdentifiers struct {
 	mu      sync.Mutex
 	byToken client.IdentifiersByToken
+	byTag   map[string][]*apiv1.Subject // the subjects that pages have shown; nodes cannot search for a tag
 
 	Merchants *merchants.Table // of a desk or the demo; otherwise nil
 }
@@ -46,6 +49,27 @@ func (k *KnownIdentifiers) entered(s *apiv1.Subject) string {
 		}
 	}
 	return ""
+}
+
+// maxTags bounds the memory of a session.
+const maxTags = 20_000
+
+func (k *KnownIdentifiers) addTag(tag string, s *apiv1.Subject) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if k.byTag == nil || len(k.byTag) == maxTags {
+		k.byTag = map[string][]*apiv1.Subject{}
+	}
+	if !slices.ContainsFunc(k.byTag[tag], func(known *apiv1.Subject) bool { return activity.AreSame(known, s) }) {
+		k.byTag[tag] = append(k.byTag[tag], s)
+	}
+}
+
+// Tagged returns the subjects that pages of this session have shown with a tag.
+func (k *KnownIdentifiers) Tagged(tag string) []*apiv1.Subject {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return k.byTag[tag]
 }
 
 // Merchant returns a subject's row in the desk's table, or the zero value.
@@ -97,6 +121,7 @@ func (pc *Page) LinkSubject(kind string, tokens ...*apiv1.AskedToken) SubjectLin
 	link.Name = pc.Session.Identifiers.Merchant(link.Tokens).Name
 	token := tokens[0].Token
 	link.Tag = hex.EncodeToString(token[max(0, len(token)-3):])
+	pc.Session.Identifiers.addTag(link.Tag, link.Tokens)
 	return link
 }
 

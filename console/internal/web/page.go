@@ -17,7 +17,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/client/ownwrites"
-	"github.com/risknet/risknet/console/internal/offers"
+	"github.com/risknet/risknet/console/internal/markup"
 	"github.com/risknet/risknet/console/team"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/wallclock"
@@ -36,13 +36,13 @@ type Page struct {
 	Out     http.ResponseWriter
 	Locale
 	File           File             // see [Change.MaxFileBytes]
-	keptFile       *Option          // the id and name of the file of a refused form
 	cachedPartners []*apiv1.Partner // see [Page.Partners]
 	Headline       *Headline        // copied to layoutData.Headline
 
 	// Proposal is set if the form comes from a proposal, and not from the browser.
 	Proposal *team.Proposal
 	deskRequest
+	mistakes
 }
 
 // layoutData is the data passed to the layout template. Page holds the page's own data; the other fields
@@ -67,8 +67,7 @@ type layoutData struct {
 	RelatedEntry *RelatedEntry     // the inbox entry about this page, or nil
 	CopyWarning  string            // set if no second node has confirmed the user's last write
 	CanWrite     bool
-	HasMerchants bool // the desk has a table of them
-	KeptFile     *Option
+	HasMerchants bool       // the desk has a table of them
 	Desk         *deskFrame // nil in a console
 	Page         any
 
@@ -133,6 +132,7 @@ func URL(path string, query url.Values) string {
 func (pc *Page) Redirect(page string) error {
 	if pc.Method == http.MethodPost { // submitting the form may have completed a pending task
 		pc.Session.inbox.ExpireCounts()
+		pc.Session.redirected.Store(&redirectedForm{"/" + page, *pc.submission()})
 	}
 	pc.Out.Header().Set("Location", pc.AbsoluteURL(page))
 	pc.nextPage = page
@@ -156,7 +156,6 @@ func (pc *Page) Render(status int, name, title, sharedURL string, page any) erro
 		Menu:         c.Menu,
 		Counts:       c.inbox.MenuBadges(pc.Context()),
 		Headline:     pc.Headline,
-		KeptFile:     pc.keptFile,
 		Page:         page,
 		path:         strings.TrimPrefix(pc.URL.Path, "/"),
 		query:        pc.URL.Query(),
@@ -179,20 +178,27 @@ func (pc *Page) Render(status int, name, title, sharedURL string, page any) erro
 	if c.Desk != nil {
 		c.Desk.fillFrame(pc, &pageFrame)
 	}
-	pc.status = status
 	var out bytes.Buffer
 	if err := pc.Session.template(pc.Locale, name).ExecuteTemplate(&out, layoutFile, pageFrame); err != nil {
 		return fmt.Errorf("page %s: %w", name, err)
 	}
-	return pc.sendPage(status, escapeControls(out.Bytes()))
+	content, err := pc.keepInput(status, escapeControls(out.Bytes()))
+	if err != nil {
+		return err
+	}
+	return pc.sendPage(status, content)
 }
 
 func (pc *Page) sendPage(status int, page []byte) (err error) {
+	pc.status = status
+	if status >= http.StatusBadRequest { // submitted values have been added
+		page = escapeControls(page)
+	}
 	if pc.Session.IsDemo {
 		page = []byte(demostory.TranslateNotes(string(page), pc.Chinese))
 	}
 	if pc.Session.Desk != nil {
-		if page, err = offers.Limit(page, pc.Session.mayRequest); err != nil {
+		if page, err = markup.Limit(page, pc.Session.mayRequest); err != nil {
 			return err
 		}
 	}
@@ -229,7 +235,7 @@ var statusByKind = map[problem.Kind]int{
 }
 
 func (pc *Page) showError(err error) {
-	if renderErr := pc.Render(StatusOf(err), "error.html", "Error", "", pc.ExplainError(err)); renderErr != nil {
+	if renderErr := pc.ShowError(StatusOf(err), pc.ExplainError(err)); renderErr != nil {
 		http.Error(pc.Out, renderErr.Error(), http.StatusInternalServerError)
 	}
 }

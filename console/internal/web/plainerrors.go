@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"github.com/risknet/risknet/client/listfile"
-	"github.com/risknet/risknet/internal/problem"
 )
 
 // UndeliveredReason explains why the latest message about a hold or warning has not reached the
@@ -18,17 +17,6 @@ func (l Locale) UndeliveredReason(message interface {
 		return message.GetWaits()
 	}
 	return cmp.Or(message.GetWaitsInChinese(), message.GetWaits())
-}
-
-// fieldsInText returns the fields of errors that have them only in their text, at the start of a line.
-// Nodes send the error of an outcome or of a rejected record like that.
-func fieldsInText(err error) (fields []string) {
-	for line := range strings.Lines(err.Error()) {
-		if name, _, hasColon := strings.Cut(line, ": "); hasColon && problem.IsFieldName(name) {
-			fields = append(fields, name)
-		}
-	}
-	return fields
 }
 
 // explainPlainErrors translates errors that came without Chinese, as those of outcomes do. text has one error

@@ -40,19 +40,21 @@ type Session struct {
 	Identifiers      KnownIdentifiers
 	OpenLedgerReader func() (LeafReader, error)
 
-	guard     *guard  // nil at a desk
-	root      string  // prefix of all paths
-	changes   Changes // of all areas
-	areas     []Area
-	inbox     Inbox
-	routes    *http.ServeMux
-	pages     http.Handler
-	hasSearch bool                   // whether this role has a search page
-	writes    ownwrites.Tracker      // of all requests and tasks; the next page waits for their copies
-	language  atomic.Pointer[Locale] // nil means the browser's preference
-	theme     atomic.Pointer[string] // "light" or "dark"; nil means the browser's preference
-	postedAt  atomic.Int64           // when the last form was served, in Unix nanoseconds
-	keptForms sync.Map               // maps a route to its *keptForm
+	guard      *guard  // nil at a desk
+	root       string  // prefix of all paths
+	changes    Changes // of all areas
+	areas      []Area
+	inbox      Inbox
+	routes     *http.ServeMux
+	pages      http.Handler
+	hasSearch  bool                   // whether this role has a search page
+	writes     ownwrites.Tracker      // of all requests and tasks; the next page waits for their copies
+	language   atomic.Pointer[Locale] // nil means the browser's preference
+	theme      atomic.Pointer[string] // "light" or "dark"; nil means the browser's preference
+	postedAt   atomic.Int64           // when the last form was served, in Unix nanoseconds
+	keptForms  sync.Map               // maps a route to its *keptForm
+	openPages  openPages
+	redirected atomic.Pointer[redirectedForm]
 }
 
 // Area is what the package of an area contributes to the console.

@@ -5,6 +5,7 @@ import (
 	"math"
 	"strings"
 
+	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -226,6 +227,9 @@ var complaintWordsInChinese = map[string]string{
 
 // RiskTypeName returns the name of a risk code, or "" if it has none.
 func (l Locale) RiskTypeName(code uint32) string {
+	if code == client.InspectionCode {
+		return l.Translate("{risk type}Failed inspection")
+	}
 	name, ok := risk.RiskTypeOf(uint16(min(code, math.MaxUint16)))
 	if !ok {
 		return ""
@@ -238,6 +242,9 @@ func (l Locale) KindTitle(kind string) string {
 	name := l.SubjectLabel("", kind)
 	if l.Chinese || name == "" {
 		return name
+	}
+	if kind == risk.KindIP.String() {
+		return strings.ToUpper(name)
 	}
 	return strings.ToUpper(name[:1]) + name[1:]
 }

@@ -81,7 +81,7 @@ func TestFlagsSupplyMissingCells(t *testing.T) {
 func TestHoldTableErrorsIncludeLineNumber(t *testing.T) {
 	defaults := &testHoldDefaults
 	for row, want := range map[string]string{
-		"T-2,0,":                "line 3: amount: 0 must be more than 0",
+		"T-2,0,":                "line 3: amount: must be more than 0",
 		"T-2,,":                 "line 3: amount: required; enter an amount",
 		"T-2,-5,":               `line 3: amount: "-5" is not an amount`,
 		"13800138000,5,":        "line 3: order: the value looks like personal data (phone)",

@@ -1,6 +1,4 @@
-// Package offers takes the links and forms out of a page that its reader may not use. So no template has to know
-// the roles of a route.
-package offers
+package markup
 
 import (
 	"bytes"
@@ -15,7 +13,8 @@ import (
 // IsAllowed reports whether the reader may send a request to the address in a link or a form.
 type IsAllowed func(method, address string) bool
 
-// Limit returns the page without what is not allowed, and without the boxes that are then empty.
+// Limit returns the page without the links and forms that its reader may not use,
+// and without the boxes that are then empty.
 func Limit(page []byte, isAllowed IsAllowed) ([]byte, error) {
 	document, err := html.Parse(bytes.NewReader(page))
 	if err != nil {
@@ -36,25 +35,7 @@ func Limit(page []byte, isAllowed IsAllowed) ([]byte, error) {
 	for _, n := range refused {
 		remove(n)
 	}
-	var out bytes.Buffer
-	err = html.Render(&out, document)
-	return out.Bytes(), err
-}
-
-func methodOf(form *html.Node) string {
-	if strings.EqualFold(attribute(form, "method"), http.MethodPost) {
-		return http.MethodPost
-	}
-	return http.MethodGet
-}
-
-func attribute(n *html.Node, name string) string {
-	for _, a := range n.Attr {
-		if a.Key == name {
-			return a.Val
-		}
-	}
-	return ""
+	return render(document)
 }
 
 // partsToRemove returns a form, and its controls elsewhere. A form around something to read becomes a plain box, and
@@ -69,19 +50,6 @@ func partsToRemove(document, form *html.Node) (parts []*html.Node) {
 	form.DataAtom, form.Data = atom.Div, atom.Div.String()
 	form.Attr = []html.Attribute{{Key: "class", Val: attribute(form, "class")}}
 	return append(parts, find(form, isControl)...)
-}
-
-func find(root *html.Node, matches func(*html.Node) bool) (found []*html.Node) {
-	for n := range root.Descendants() {
-		if n.Type == html.ElementNode && matches(n) {
-			found = append(found, n)
-		}
-	}
-	return found
-}
-
-func hasClass(n *html.Node, class string) bool {
-	return slices.Contains(strings.Fields(attribute(n, "class")), class)
 }
 
 func isReadingMatter(n *html.Node) bool {
