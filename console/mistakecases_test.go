@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -108,5 +109,15 @@ func TestReleaseIsOfferedOnlyForAListing(t *testing.T) {
 		if got := strings.Contains(openConsole(t, node, "").get(200, "decisions/"+decisionID), "/release"); got != isOffered {
 			t.Errorf("listing %q: a release is offered: %t", listing, got)
 		}
+	}
+}
+
+func TestTaskShowsWordsForItsCodes(t *testing.T) {
+	node := busyNode(time.Now())
+	node.inbox = []*apiv1.InboxEntry{{Id: "e-1", What: "payments_passed", State: "done", Result: "3", Code: client.InspectionCode}}
+	page := openConsole(t, node, "").get(200, "inbox?all=yes")
+	wantTexts(t, page, "Failed inspection")
+	if strings.Contains(page, "<bdi>3</bdi>") {
+		t.Error("the page shows the code of the result")
 	}
 }

@@ -38,7 +38,7 @@ var formsOfOtherPages = []string{
 
 // acceptForms gives a fake node the responses that changes need.
 func acceptForms(node *fakeNode) {
-	node.subject = &apiv1.Subject{Kind: "phone", Tokens: []*apiv1.AskedToken{{Epoch: 3, Token: make([]byte, 16)}}}
+	node.subject = &apiv1.Subject{Kind: "phone", Tokens: []*apiv1.AskedToken{{Epoch: 3, Token: bytes.Repeat([]byte{0xab}, 16)}}}
 	node.receipt = &apiv1.Receipt{Result: "bad_field", Field: "note", Text: "is too long", TextZh: "过长"}
 	node.holds[0].Group = holdID
 }
@@ -287,7 +287,6 @@ func (form filledForm) wantKept(t *testing.T, web *webClient, language, refusedF
 	if text == "" || rawName.MatchString(text) || language == "zh-CN" && !isChinese {
 		t.Errorf("%s: the error is %q", name, text)
 	}
-	t.Logf("SEEN %s: %q", name, text)
 	shown := shownValues(main)
 	isFileInEditor := slices.Contains(shown["source"], "nonsense in a file")
 	for _, field := range form.fields {

@@ -147,8 +147,6 @@ func (h *Handlers) decisionsPage(pc *web.Page) error {
 	}
 	if err == nil {
 		if request.Subject != nil {
-			page.EncodedSubject = query.Get("subject")
-			page.SubjectLabel = pc.SubjectLabel(request.Subject.Role, request.Subject.Kind)
 			page.Subject = web.SubjectRow{Role: request.Subject.Role, Kind: request.Subject.Kind}
 		}
 		err = h.addDecisions(pc, page, request)
@@ -184,6 +182,9 @@ func showDecisions(pc *web.Page, page *decisionsView, err error) error {
 		{Value: "all=yes", Text: pc.Translate("All")},
 	} {
 		page.Views = append(page.Views, web.ViewLink{Title: view.Text, URL: "decisions?" + view.Value, IsSelected: view.Value == pc.URL.RawQuery})
+	}
+	if last, _ := web.ParseSubject(pc.Input().Get("subject")); last != nil {
+		page.EncodedSubject, page.SubjectLabel = pc.Input().Get("subject"), pc.SubjectLabel(last.Role, last.Kind)
 	}
 	page.Error = pc.ExplainError(err)
 	page.SubjectOptions = web.AllSubjectOptions
@@ -267,11 +268,7 @@ func readSearchForm(pc *web.Page) (url.Values, web.SubjectRow) {
 func (h *Handlers) showSearchFault(pc *web.Page, formErr error) error {
 	query, subject := readSearchForm(pc)
 	_, form, _ := parseDecisionFilter(query)
-	page := &decisionsView{Form: form, Subject: subject}
-	if last, _ := web.ParseSubject(query.Get("subject")); last != nil {
-		page.EncodedSubject, page.SubjectLabel = query.Get("subject"), pc.SubjectLabel(last.Role, last.Kind)
-	}
-	return showDecisions(pc, page, formErr)
+	return showDecisions(pc, &decisionsView{Form: form, Subject: subject}, formErr)
 }
 
 func (h *Handlers) decisionsCSV(pc *web.Page) error {
