@@ -47,7 +47,7 @@ func TestReportExtendAndWithdrawListing(t *testing.T) {
 	wantTexts(t, web.get(200, id+"/lift?"+subject), "the weight of your reports falls from 100% to about 98%.")
 	wantTexts(t, web.post(200, id+"/lift?"+subject, "reason", "error", "note", "wrong number"), "lifted error", "wrong number", "Lifted as an error", "The weight of your reports is now 98%.")
 
-	if page := web.post(400, "exceptions", "kind", "domain", "value", "com", "advice", "deny", "until", until, "comment", "our case 4"); strings.Contains(page, "--anybody") || !strings.Contains(page, "domain: is a suffix") {
+	if page := web.post(400, "exceptions", "kind", "domain", "value", "com", "advice", "deny", "until", until, "comment", "our case 4"); strings.Contains(page, "--anybody") || !strings.Contains(page, "“Domain” is a suffix") {
 		t.Errorf("want an error without command-line flags, got: %s", page)
 	}
 	wantTexts(t, web.post(200, "exceptions", "kind", "phone", "value", "13800138001", "advice", "deny", "until", until, "comment", "our case 4"), "our case 4", "the reporter has lifted: 1")
