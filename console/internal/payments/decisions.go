@@ -88,7 +88,7 @@ func listDecision(pc *web.Page, row DecisionRow) listedDecision {
 	if answer := row.decision.Answer; len(answer.GetReasons()) > 0 {
 		view := &AnswerView{Answer: apiv1.AnswerOf(answer)}
 		for _, r := range view.Answer.Reasons {
-			view.Reasons = append(view.Reasons, reasonView{AnswerReason: r, RiskType: pc.RiskTypeName(r.Code), Text: pc.Localize(r.Text, r.TextZH)})
+			view.Reasons = append(view.Reasons, reasonView{AnswerReason: r, RiskType: pc.RiskTypeName(r.Code), Text: pc.ReasonText(r.Text, r.TextZH)})
 		}
 		listed.Why = mainReasonSentence(pc.Locale, row.decision, view).Text
 	}
@@ -147,8 +147,6 @@ func (h *Handlers) decisionsPage(pc *web.Page) error {
 	}
 	if err == nil {
 		if request.Subject != nil {
-			page.EncodedSubject = query.Get("subject")
-			page.SubjectLabel = pc.SubjectLabel(request.Subject.Role, request.Subject.Kind)
 			page.Subject = web.SubjectRow{Role: request.Subject.Role, Kind: request.Subject.Kind}
 		}
 		err = h.addDecisions(pc, page, request)
@@ -184,6 +182,9 @@ func showDecisions(pc *web.Page, page *decisionsView, err error) error {
 		{Value: "all=yes", Text: pc.Translate("All")},
 	} {
 		page.Views = append(page.Views, web.ViewLink{Title: view.Text, URL: "decisions?" + view.Value, IsSelected: view.Value == pc.URL.RawQuery})
+	}
+	if last, _ := web.ParseSubject(pc.Input().Get("subject")); last != nil {
+		page.EncodedSubject, page.SubjectLabel = pc.Input().Get("subject"), pc.SubjectLabel(last.Role, last.Kind)
 	}
 	page.Error = pc.ExplainError(err)
 	page.SubjectOptions = web.AllSubjectOptions
