@@ -30,19 +30,19 @@ func (l *Log) NewFinder() (*Finder, error) {
 	return f, nil
 }
 
-// Find calls yield for each record with the key and with from <= timeMillis, in the order in which they
+// Find calls yield for each record with the key and with from <= timeMillis < to, in the order in which they
 // were appended, until yield returns false. The data is valid only until yield returns. If a file cannot
 // be read, Find continues with the other files and returns the error at the end.
-func (f *Finder) Find(key uint64, from int64, yield func(timeMillis int64, data []byte) bool) (err error) {
+func (f *Finder) Find(key uint64, from, to int64, yield func(timeMillis int64, data []byte) bool) (err error) {
 	if key == 0 {
 		return nil
 	}
 	for i := range f.segments {
 		s := &f.segments[i]
-		if s.Newest() < from {
+		if s.Newest() < from || s.Oldest() >= to {
 			continue
 		}
-		wantsMore, findErr := s.find(key, max(from, s.from), yield)
+		wantsMore, findErr := s.find(key, max(from, s.from), to, yield)
 		if findErr != nil {
 			err = errors.Join(err, s.unlessRemoved(findErr))
 		}
@@ -53,7 +53,7 @@ func (f *Finder) Find(key uint64, from int64, yield func(timeMillis int64, data 
 	return err
 }
 
-func (s *searchedSegment) find(key uint64, from int64, yield func(int64, []byte) bool) (wantsMore bool, err error) {
+func (s *searchedSegment) find(key uint64, from, to int64, yield func(int64, []byte) bool) (wantsMore bool, err error) {
 	if s.segment.digests.rulesOut(key) {
 		return true, nil
 	}
@@ -63,7 +63,7 @@ func (s *searchedSegment) find(key uint64, from int64, yield func(int64, []byte)
 		if err != nil {
 			return true, err
 		}
-		if ok && rec.timeMillis >= from && !yield(rec.timeMillis, rec.data) {
+		if ok && from <= rec.timeMillis && rec.timeMillis < to && !yield(rec.timeMillis, rec.data) {
 			return false, nil
 		}
 	}

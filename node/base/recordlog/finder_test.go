@@ -2,6 +2,7 @@ package recordlog
 
 import (
 	"fmt"
+	"math"
 	"os"
 	"slices"
 	"testing"
@@ -32,7 +33,7 @@ func TestFinderFindsWhatFindFinds(t *testing.T) {
 	defer finder.Close()
 	for i := range keyCount + 10 {
 		var got []foundRecord
-		err := finder.Find(keyOf(i), 0, func(timeMillis int64, data []byte) bool {
+		err := finder.Find(keyOf(i), 0, math.MaxInt64, func(timeMillis int64, data []byte) bool {
 			got = append(got, foundRecord{timeMillis, string(data)})
 			return true
 		})

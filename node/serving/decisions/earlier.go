@@ -1,6 +1,8 @@
 package decisions
 
 import (
+	"cmp"
+	"math"
 	"slices"
 
 	"github.com/risknet/risknet/api/stored"
@@ -72,7 +74,7 @@ func (a *earlierAnswers) find(key uint64, s *earlierSearch) (isCrowded bool) {
 	for _, finder := range a.finders {
 		recordCount := 0
 		// An answer that cannot be read is not stored any more, and the check must still be answered.
-		_ = finder.Find(key, from, func(checkedAt int64, record []byte) bool {
+		_ = finder.Find(key, from, cmp.Or(s.before, math.MaxInt64), func(checkedAt int64, record []byte) bool {
 			recordCount++
 			s.add(checkedAt, record)
 			return !s.isComplete() && recordCount < maxEarlierRecords
@@ -103,9 +105,6 @@ func (s *earlierSearch) isComplete() bool { return s.subjects == 1<<len(s.query.
 
 // add notes a record if it is an answer to the payment.
 func (s *earlierSearch) add(checkedAt int64, record []byte) {
-	if s.before != 0 && checkedAt >= s.before {
-		return
-	}
 	d := s.decode(record)
 	if d == nil || d.Institution != s.query.Institution {
 		return

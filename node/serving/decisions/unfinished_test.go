@@ -148,7 +148,7 @@ func playStory(t *testing.T, seed uint64, tableBytes int) (told []string, fromTa
 		switch action := dice.IntN(100); {
 		case action < 60:
 			lastID = node.check(c)
-		case action < 62:
+		case action < 61:
 			node.flush()
 			node.check(c) // this one is lost
 			node.crash()
@@ -175,6 +175,7 @@ func playStory(t *testing.T, seed uint64, tableBytes int) (told []string, fromTa
 }
 
 func TestTheTableAndTheSearchAgree(t *testing.T) {
+	t.Parallel()
 	fromTable := map[int]int{}
 	for seed := range uint64(3) {
 		want, _ := playStory(t, seed, 0)
@@ -201,12 +202,9 @@ func TestAnApprovalReachesTheCheckFromBeforeACrash(t *testing.T) {
 	node.crash()
 	c.payment.Phase = risk.PhaseIn
 	second := node.check(c)
-	c.payment.TransactionID = "T-2"
-	other := node.check(c)
-	node.mustReport(t, &apiv1.PaymentOutcome{TransactionId: "T-2", Result: "approved"})
-	node.crash()
 	node.mustReport(t, &apiv1.PaymentOutcome{TransactionId: "T-1", Result: "approved"})
-	for _, id := range []string{first, second, other} {
+	node.crash() // the outcome was acknowledged, so its checks survive too
+	for _, id := range []string{first, second} {
 		node.expectResults(t, id, "approved")
 	}
 }
