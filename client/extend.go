@@ -8,11 +8,9 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -270,44 +268,6 @@ func (buffer *importBuffer) visitCommands(needsReport bool, visit func(*pendingC
 		return err
 	}
 	return visit(command)
-}
-
-// Extend postpones the expiry of one of the author's listings without changing its content. If the
-// listing's review date has passed, Extend resets it to the default.
-func Extend(ctx context.Context, sender Sender, listing *apiv1.Listing, until time.Time) (*apiv1.Receipt, error) {
-	if len(listing.Identifiers) > 0 && !isSingleAccount(listing) {
-		return nil, problem.Errorf("listing %s: it belongs to a group of %d identifiers, which expire together; to extend it, report all of them again",
-			listing.Id, len(listing.Identifiers))
-	}
-	now := wallclock.Now().UnixMilli()
-	if until.UnixMilli() <= listing.ExpiresAtMs {
-		return nil, problem.Errorf("expires: the listing already lasts that long; choose a later date")
-	}
-	item, content, err := itemAndBody(listing)
-	if err != nil {
-		return nil, problem.Errorf("listing %s: %w", listing.Id, err)
-	}
-	maskListing(&content) // an older program may have masked less
-	item.Expiry = until.UnixMilli()
-	item.SourceDate = max(now, listing.SourceDateMs+1)
-	if content.Review != 0 && content.Review <= now {
-		content.Review = 0 // default: halfway to the new expiry
-	}
-	if err := risk.CheckPublish(&item, now); err != nil {
-		return nil, AsFieldError(err)
-	}
-	data, err := content.Encode()
-	if err != nil {
-		return nil, AsFieldError(err)
-	}
-	body := risk.NewBody(data)
-	item.Commitment = body.Commit()
-	id, err := risk.ParseItemID(listing.Id)
-	if err != nil {
-		return nil, err
-	}
-	receipt, err := sendItems(ctx, sender, []risk.Item{item}, []risk.Body{body})
-	return receipt, errors.Join(err, firstRefusal(receipt, []risk.ListingID{id}))
 }
 
 // itemAndBody reconstructs the command item and body that would publish the listing.

@@ -12,9 +12,11 @@ import (
 // sending them. The outcomes count only in [Importer.Effects], so the [ImportResult] is that of any dry run.
 // importRun.mu guards its fields.
 type preview struct {
-	uncompared     int             // records for which the node has predicted nothing
-	repeatedLines  map[int]bool    // records whose subjects an earlier record has listed
-	shrinkingCases map[string]bool // one listing of each case in which a report ends the omitted identifiers
+	uncompared     int                      // records for which the node has predicted nothing
+	repeatedLines  map[int]bool             // records whose subjects an earlier record has listed
+	shrinkingCases map[string]bool          // one listing of each case in which a report ends the omitted identifiers
+	updates        map[string]listingUpdate // by listing id; see compareFields
+	extensions     int                      // those that are not in updates
 }
 
 // predictOutcomes is like countOutcomes, for a command that is not sent. If the comparison fails, the dry run
@@ -25,9 +27,11 @@ func (run *importRun) predictOutcomes(command *pendingCommand) error {
 	defer run.mu.Unlock()
 	run.preview.uncompared += command.countRecords() - len(result.Matches) - len(result.Differences)
 	for _, match := range result.Matches {
+		d := risk.Difference{Index: match.Index, Status: risk.Unchanged, Listing: match.Listing}
 		if match.Extends {
-			result.Differences = append(result.Differences, risk.Difference{Index: match.Index, Status: risk.Extended})
+			d.Status = risk.Extended
 		}
+		result.Differences = append(result.Differences, d)
 	}
 	for _, d := range result.Differences {
 		row := command.sourceRows[d.Index]
@@ -39,6 +43,7 @@ func (run *importRun) predictOutcomes(command *pendingCommand) error {
 			}
 		case d.Status == risk.Revised || !run.preview.repeatedLines[row.Line]:
 			run.countChange(command, d.Index, d.Status.String())
+			run.preview.noteUpdate(command, &d)
 		}
 		if d.EndsOmitted {
 			run.preview.shrinkingCases[d.Listing.String()] = true

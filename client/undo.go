@@ -57,6 +57,7 @@ type UndoPlan struct {
 	//   - "hub", "complaint", "reporter", "time": who or what already ended the listing
 	//   - "changed": the reporter changed the listing again later
 	//   - "source": the listing belongs to another source
+	//   - "extended": the range only extended the listing, and did not save its dates
 	UnchangedByReason map[string]int
 	// Refusals holds the reports that the network would refuse to undo. The counts above exclude them.
 	Refusals []UndoRefusal
@@ -175,7 +176,7 @@ func (c *Client) collectChanges(ctx context.Context, r UndoRange, progress func(
 			outageStart = time.Now()
 		}
 		switch {
-		case err == nil && len(collector.reports) == 0:
+		case err == nil && len(collector.reports) == 0 && collector.plan.UnchangedByReason["extended"] == 0:
 			return nil, &NothingChangedError{UndoRange: r, OtherReporter: collector.otherReporterInRange}
 		case err == nil:
 			return collector, nil
@@ -224,7 +225,7 @@ func (r *changedReport) isWithdrawn() bool {
 
 func newChangeCollector(r UndoRange) *changeCollector {
 	return &changeCollector{
-		plan:                  UndoPlan{Reporter: r.Reporter, From: r.From, To: r.To},
+		plan:                  UndoPlan{Reporter: r.Reporter, From: r.From, To: r.To, UnchangedByReason: map[string]int{}},
 		isRangeOpenEnded:      r.To == 0,
 		beginsWithFirstChange: !r.Since.IsZero(),
 		reports:               map[string]*changedReport{},
@@ -248,8 +249,10 @@ func (c *changeCollector) add(message *apiv1.ListChangesResponse) error {
 			c.plan.From = message.Leaf
 		}
 	}
-	if message.LeftOut > 0 {
-		c.plan.UnchangedByReason = map[string]int{"source": int(message.LeftOut)}
+	for reason, count := range map[string]uint64{"source": message.LeftOut, "extended": message.Extended} {
+		if count > 0 {
+			c.plan.UnchangedByReason[reason] = int(count)
+		}
 	}
 	for _, change := range changes {
 		id, err := risk.ParseItemID(change.Listing)
@@ -286,9 +289,6 @@ func (c *changeCollector) makePlan() *UndoPlan {
 	p.NewListings = CodeCount{}
 	p.RevisedListings = CodeCount{}
 	p.LiftedListings = CodeCount{}
-	if p.UnchangedByReason == nil {
-		p.UnchangedByReason = map[string]int{}
-	}
 	p.IsEstimate = true
 	p.changed = c.changed
 	for _, report := range c.reports {

@@ -54,7 +54,7 @@ var deskPages = map[web.Access][]string{
 		"GET /terminate/{number}/row.csv", "GET /proposals/{id}/row.csv",
 	},
 	{Role: team.Officer, Act: web.ActRead}: { // forms
-		"GET /report", "GET /inspections", "GET /undo", "GET /listings/{id}/extend", "GET /listings/{id}/lift",
+		"GET /report", "GET /inspections", "GET /undo", "GET /listings/{id}/extend", "GET /listings/{id}/edit", "GET /listings/{id}/lift",
 		"GET /exceptions/extend", "GET /exceptions/end", "GET /holds/ask", "GET /warnings/send",
 		"GET /complaints/new", "GET /complaints/objected/{number}", "GET /report/{number}",
 		"GET /rules/edit", "GET /rules/edit/{number}", "GET /rules/trials/{number}", "GET /rules/new",
@@ -111,6 +111,7 @@ var deskChanges = map[string]web.Access{
 	"POST /exceptions/extend":    proposed("exception.extend", web.Phrase("Extend an exception"), ""),
 	"POST /exceptions/end":       proposed("exception.end", web.Phrase("Remove an exception"), ""),
 	"POST /listings/{id}/extend": proposed("listing.extend", web.Phrase("Extend a listing"), ""),
+	"POST /listings/{id}/edit":   proposed("listing.edit", web.Phrase("Edit a listing"), ""),
 	"POST /listings/{id}/lift":   proposed("listing.lift", web.Phrase("Lift a listing"), ""),
 	"POST /undo":                 proposed("undo", web.Phrase("Undo an upload"), ""),
 	"POST /inspections":          proposed("inspections", web.Phrase("Merchant inspections"), ""),

@@ -50,7 +50,7 @@ func TestHostileTextsAreEscapedForRiskOfficer(t *testing.T) {
 				}
 			})
 		}
-		for _, page := range []string{"listings/41.7/extend" + subjectQuery, "listings/41.7/lift" + subjectQuery, "exceptions/extend" + subjectQuery} {
+		for _, page := range []string{"listings/41.7/extend" + subjectQuery, "listings/41.7/edit" + subjectQuery, "listings/41.7/lift" + subjectQuery, "exceptions/extend" + subjectQuery} {
 			wantNoControlChars(t, web.get(200, page))
 		}
 	}

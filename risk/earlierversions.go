@@ -3,10 +3,13 @@ package risk
 import "slices"
 
 // [Undo] lets a reporter restore the listings that it changed by mistake. To support this, a command
-// that revises, renews or withdraws its author's listings saves the earlier version of each. No
-// version is saved if only the dates change, because nightly imports update most listings' dates.
+// that revises, renews or withdraws its author's listings saves the earlier version of each. If only
+// the dates change, it needs [Listings.SavesDates], because nightly imports update most listings' dates.
 
 const firstProtocolWithEarlierVersions = 8
+
+// FirstProtocolSavingDates is the first protocol in which an extension can be undone.
+const FirstProtocolSavingDates = 13
 
 // EarlierVersionMillis is how long an earlier version is kept.
 const EarlierVersionMillis = 7 * dayMillis

@@ -38,24 +38,28 @@ func readLeafRange(r *reader) LeafRange {
 const (
 	suspendedImportMarker = 0x82
 	importMarker          = 0x83
+	savesDatesMarker      = 0x85
 )
 
 func (p *Listings) appendTo(dst []byte) []byte {
 	dst = appendSuspendedImport(dst, p.SuspendedImport)
-	if p.Import.IsZero() {
-		return dst
+	if !p.Import.IsZero() {
+		dst = append(append(dst, importMarker), p.Import[:]...)
 	}
-	return append(append(dst, importMarker), p.Import[:]...)
+	if p.SavesDates {
+		dst = append(dst, savesDatesMarker)
+	}
+	return dst
 }
 
 func (p *Listings) read(r *reader) {
 	p.SuspendedImport = readSuspendedImport(r)
-	if !r.skipMarker(importMarker) {
-		return
+	if r.skipMarker(importMarker) {
+		if p.Import = r.id(); r.err == nil && p.Import.IsZero() {
+			r.fail("has an import mark that is zero, and so must be omitted")
+		}
 	}
-	if p.Import = r.id(); r.err == nil && p.Import.IsZero() {
-		r.fail("has an import mark that is zero, and so must be omitted")
-	}
+	p.SavesDates = r.skipMarker(savesDatesMarker)
 }
 
 func appendSuspendedImport(dst []byte, leaves LeafRange) []byte {
@@ -154,6 +158,7 @@ func (o *openImports) remove(id ID, now int64) (removed openImport, isOpen bool)
 
 // recordOpenImport records that the current command, which belongs to an import, has changed listings.
 func (s *stateMachine) recordOpenImport(id ID) error {
+	canBeUndone := func(o Outcome) bool { return changesContent(o) || s.savesDates && o.Status == Extended }
 	if id.IsZero() || !slices.ContainsFunc(s.outcomes, canBeUndone) {
 		return nil
 	}
@@ -173,7 +178,7 @@ func (s *stateMachine) recordOpenImport(id ID) error {
 	return s.save(raw, open)
 }
 
-func canBeUndone(o Outcome) bool {
+func changesContent(o Outcome) bool {
 	return o.Status == Created || o.Status == CreatedAdditional || o.Status == Lifted || hasReplacedBody(o.Status)
 }
 

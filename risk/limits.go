@@ -192,5 +192,5 @@ const (
 //	10  counters of declines, frauds and refunds in the hub's rules
 //	11  duties and caps, rulings that hold until there is new evidence, witnesses
 //	12  advice that the caller can act on, and listings for onboarding that do not fade
-//	13  declared counters in the hub's rules
+//	13  declared counters in the hub's rules, undoing extensions, rules that stay off in a new set
 const ProtocolVersion uint32 = 13

@@ -210,12 +210,16 @@ type RemoveNode struct{ Node ID }
 //
 //	u8 0x82 | u64 from | u64 to    (SuspendedImport)
 //	u8 0x83 | import 16            (Import)
+//	u8 0x85                        (SavesDates)
 type Listings struct {
 	// SuspendedImport is set if the command's suspensions are those of an import; see
 	// [Listing.SuspendedImport].
 	SuspendedImport LeafRange
 	// Import identifies the imported list, if the command is one of several; see [EndImport].
 	Import ID
+	// SavesDates saves the earlier version of each listing that the command merely extends, so that an [Undo]
+	// can restore its expiry. It requires protocol 13.
+	SavesDates bool
 }
 
 // PublishRules is the command that publishes a rule set. The command has one item, whose body is

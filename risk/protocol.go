@@ -22,6 +22,9 @@ func (s *stateMachine) validateProtocol() error {
 	if p, ok := s.cmd.Params.(*Listings); ok && *p != (Listings{}) && s.net.Protocol < firstProtocolWithImportMarks {
 		return refuse(Malformed, "command", "refers to an import, which protocol %d does not support; raise the protocol first", s.net.Protocol)
 	}
+	if p, ok := s.cmd.Params.(*Listings); ok && p.SavesDates && s.net.Protocol < FirstProtocolSavingDates {
+		return refuse(Malformed, "command", "saves dates for an undo, which protocol %d does not support; raise the protocol first", s.net.Protocol)
+	}
 	for i := range s.cmd.Items {
 		op := s.cmd.Items[i].Op
 		if s.net.Protocol < op.Protocol() || s.cmd.Items[i].IsAddedCard && s.net.Protocol < firstProtocolWithAddedCards {

@@ -133,7 +133,7 @@ func drawParams(t *rapid.T, kind CommandKind) Params {
 }
 
 func drawListings(t *rapid.T) *Listings {
-	p := &Listings{}
+	p := &Listings{SavesDates: rapid.Bool().Draw(t, "saves dates")}
 	if rapid.Bool().Draw(t, "suspends an import") {
 		from := uint64(rapid.Uint32().Draw(t, "from"))
 		p.SuspendedImport = LeafRange{from, from + rapid.Uint64Range(1, 1000).Draw(t, "leaves")}

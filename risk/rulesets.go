@@ -23,12 +23,13 @@ type RulesActivation struct {
 	Off      []RuleOff // most recently changed last
 }
 
-// RuleOff records that a rule is or was turned off. The record is tied to the text of a rule set
-// rather than to its version. If a set with a different text is activated, all of its rules are on,
-// even a rule with the same id. If the original text is reactivated before Until, the rule is off
-// again.
+// FirstProtocolKeepingRulesOff is the first protocol in which a rule stays off if another set is activated.
+const FirstProtocolKeepingRulesOff = 13
+
+// RuleOff records that a rule is or was turned off. It applies to the rule with this id in any set. A record
+// from before [FirstProtocolKeepingRulesOff] applies only to the text that was active.
 type RuleOff struct {
-	Hash  Hash // of the rule set's text
+	Hash  Hash // of that text; zero for any
 	Rule  string
 	First int64 // when the rule was first turned off; see [stateMachine.switchRule]
 	Until int64 // when the rule turns on again automatically
@@ -95,8 +96,10 @@ func (a *RulesActivation) read(r *reader) {
 // RulesOffAt returns the rules that are off at time now, in Unix milliseconds, in the rule set with
 // the given text hash.
 func (a *RulesActivation) RulesOffAt(textHash Hash, now int64) []RuleOff {
-	return slices.DeleteFunc(slices.Clone(a.Off), func(o RuleOff) bool { return o.Hash != textHash || o.Until <= now })
+	return slices.DeleteFunc(slices.Clone(a.Off), func(o RuleOff) bool { return !o.appliesTo(textHash) || o.Until <= now })
 }
+
+func (o *RuleOff) appliesTo(textHash Hash) bool { return o.Hash == textHash || o.Hash == Hash{} }
 
 // LoadRulesActivation reads the state's [RulesActivation]. It is empty before protocol 5.
 func LoadRulesActivation(st State) (RulesActivation, error) {
@@ -238,7 +241,7 @@ func (p *SwitchRule) apply(s *stateMachine) error {
 	if err != nil {
 		return err
 	}
-	index := slices.IndexFunc(activation.Off, func(o RuleOff) bool { return o.Hash == set.Hash && o.Rule == p.Rule })
+	index := slices.IndexFunc(activation.Off, func(o RuleOff) bool { return o.appliesTo(set.Hash) && o.Rule == p.Rule })
 	ruleOff := RuleOff{Hash: set.Hash, Rule: p.Rule, First: s.now}
 	switch {
 	case index >= 0:
@@ -249,6 +252,10 @@ func (p *SwitchRule) apply(s *stateMachine) error {
 	}
 	if err := s.switchRule(&ruleOff, p.Millis); err != nil {
 		return err
+	}
+	if s.net.Protocol >= FirstProtocolKeepingRulesOff {
+		ruleOff.Hash = Hash{}
+		activation.Off = slices.DeleteFunc(activation.Off, func(o RuleOff) bool { return o.Rule == p.Rule }) // for other texts
 	}
 	activation.Off = append(activation.Off, ruleOff)
 	return s.save(raw, activation)

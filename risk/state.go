@@ -78,6 +78,7 @@ type stateMachine struct {
 	clearedBodyCount      uint16 // counts the bodies that stand in for erased ones, to number them
 	authorHasFalseReports *bool  // whether the author's reputation has errors; nil until known
 
+	savesDates           bool // see [Listings.SavesDates]
 	savesEarlierVersions bool // whether changing a listing saves an [EarlierVersion]
 	savedVersions        int  // number of [EarlierVersion] records that the command has saved
 	destroyedVersions    int  // upper bound on the [EarlierVersion] records that the command destroys

@@ -2459,8 +2459,10 @@ type ListChangesResponse struct {
 	// mille. Both are zero if an undo does not change it.
 	Precision      uint32 `protobuf:"varint,7,opt,name=precision,proto3" json:"precision,omitempty"`
 	PrecisionAfter uint32 `protobuf:"varint,8,opt,name=precision_after,json=precisionAfter,proto3" json:"precision_after,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// In the last message: how many listings the range has extended without saving their dates.
+	Extended      uint64 `protobuf:"varint,9,opt,name=extended,proto3" json:"extended,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ListChangesResponse) Reset() {
@@ -2549,11 +2551,18 @@ func (x *ListChangesResponse) GetPrecisionAfter() uint32 {
 	return 0
 }
 
+func (x *ListChangesResponse) GetExtended() uint64 {
+	if x != nil {
+		return x.Extended
+	}
+	return 0
+}
+
 // ListingChange is one change of a listing, and how the listing is now.
 type ListingChange struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Listing string                 `protobuf:"bytes,1,opt,name=listing,proto3" json:"listing,omitempty"`
-	// created, revised (also if that was a renewal) or lifted. With again also unchanged: the
+	// created, revised (also if that was a renewal), extended or lifted. With again also unchanged: the
 	// listing was reported in the same words. Such a change has no other fields.
 	Change string `protobuf:"bytes,2,opt,name=change,proto3" json:"change,omitempty"`
 	Code   uint32 `protobuf:"varint,3,opt,name=code,proto3" json:"code,omitempty"`
@@ -7244,7 +7253,7 @@ const file_risknet_v1_network_proto_rawDesc = "" +
 	"\bsince_ms\x18\x04 \x01(\x03R\asinceMs\x12\x1d\n" +
 	"\n" +
 	"one_source\x18\x05 \x01(\bR\toneSource\x12\x14\n" +
-	"\x05again\x18\x06 \x01(\bR\x05again\"\x94\x02\n" +
+	"\x05again\x18\x06 \x01(\bR\x05again\"\xb0\x02\n" +
 	"\x13ListChangesResponse\x12\x12\n" +
 	"\x04leaf\x18\x01 \x01(\x04R\x04leaf\x123\n" +
 	"\achanges\x18\x02 \x03(\v2\x19.risknet.v1.ListingChangeR\achanges\x12\x19\n" +
@@ -7253,7 +7262,8 @@ const file_risknet_v1_network_proto_rawDesc = "" +
 	"\x06source\x18\x05 \x01(\tR\x06source\x12%\n" +
 	"\x0eother_reporter\x18\x06 \x01(\tR\rotherReporter\x12\x1c\n" +
 	"\tprecision\x18\a \x01(\rR\tprecision\x12'\n" +
-	"\x0fprecision_after\x18\b \x01(\rR\x0eprecisionAfter\"\x88\x02\n" +
+	"\x0fprecision_after\x18\b \x01(\rR\x0eprecisionAfter\x12\x1a\n" +
+	"\bextended\x18\t \x01(\x04R\bextended\"\x88\x02\n" +
 	"\rListingChange\x12\x18\n" +
 	"\alisting\x18\x01 \x01(\tR\alisting\x12\x16\n" +
 	"\x06change\x18\x02 \x01(\tR\x06change\x12\x12\n" +

@@ -2242,6 +2242,11 @@ func (m *ListChangesResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.Extended != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Extended))
+		i--
+		dAtA[i] = 0x48
+	}
 	if m.PrecisionAfter != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.PrecisionAfter))
 		i--
@@ -7212,6 +7217,9 @@ func (m *ListChangesResponse) SizeVT() (n int) {
 	}
 	if m.PrecisionAfter != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.PrecisionAfter))
+	}
+	if m.Extended != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.Extended))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -14869,6 +14877,25 @@ func (m *ListChangesResponse) UnmarshalVT(dAtA []byte) error {
 				b := dAtA[iNdEx]
 				iNdEx++
 				m.PrecisionAfter |= uint32(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 9:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Extended", wireType)
+			}
+			m.Extended = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.Extended |= uint64(b&0x7F) << shift
 				if b < 0x80 {
 					break
 				}

@@ -299,11 +299,12 @@ func TestTheApproverSeesWhatAnUploadShortens(t *testing.T) {
 	release(approver, report(officer, "file", file(2)), "Already listed</dt><dd><bdi>1<", "Ending earlier</dt><dd><bdi>2<")
 	wantInTrail(site, 1, `"ending_earlier":"2"`)
 
-	// The figures follow the listings, also between the review and the approval.
+	// A proposal cannot shorten what a colleague has extended since.
 	correction := report(officer, "file", file(40))
 	proposal := report(officer, "file", file(2))
 	digest := approver.Get(proposal.Path).Want(200, "Ending earlier</dt><dd><bdi>0<").Find(seen)
 	release(approver, correction, "Extended</dt><dd><bdi>2<")
 	approver.Post(proposal.Path+"/release", "seen", digest).Want(400)
-	release(approver, proposal, "Ending earlier</dt><dd><bdi>2<")
+	wantNotOn(t, approver.Get(proposal.Path).Want(200, outdated), `id="release"`)
+	release(approver, report(officer, "file", file(2)), "Ending earlier</dt><dd><bdi>2<", "in which it changes: 2")
 }

@@ -35,6 +35,7 @@ type Request struct {
 	Subject string            `json:"subject,omitempty"` // kind and tokens
 	Fields  trail.Details     `json:"fields,omitempty"`
 	Notes   map[string]string `json:"notes,omitempty"` // masked free text, which stays out of the trail
+	Basis   string            `json:"basis,omitempty"` // a digest of the values that the change replaces
 	// Counts and Source show what was proposed after the upload is gone. Source is a masked rule set.
 	Counts trail.Details `json:"counts,omitempty"`
 	Source string        `json:"source,omitempty"`

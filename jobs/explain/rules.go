@@ -190,7 +190,11 @@ func (e *Explainer) explainActivation(ctx context.Context, effect *Effect, sets 
 	for _, w := range program.Warnings() {
 		effect.Warnings = append(effect.Warnings, i18n.Textf("rule %q: %s", w.Rule, w.Text))
 	}
-	effect.Warnings = append(effect.Warnings, ReenabledRuleWarnings(sets, version, program.Rules())...)
+	network, err := e.node.Network(ctx)
+	if err != nil {
+		return err
+	}
+	effect.Warnings = slices.Concat(RulesOffWarnings(sets, network.Protocol, version, program.Rules()), effect.Warnings)
 	if sets.Active == 0 {
 		return nil
 	}
@@ -232,9 +236,8 @@ func (e *Explainer) explainChanges(ctx context.Context, effect *Effect, source [
 	return nil
 }
 
-// ReenabledRuleWarnings warns about rules that are switched off now but would run again if the given version
-// were activated.
-func ReenabledRuleWarnings(sets *apiv1.RuleSetsResponse, version uint32, after []*rules.Rule) (texts []Text) {
+// RulesOffWarnings says what the activation of a version does to the rules that are off.
+func RulesOffWarnings(sets *apiv1.RuleSetsResponse, protocol, version uint32, after []*rules.Rule) (texts []Text) {
 	hashes := map[uint32]string{}
 	for _, set := range sets.RuleSets {
 		hashes[set.Version] = string(set.Hash)
@@ -243,8 +246,12 @@ func ReenabledRuleWarnings(sets *apiv1.RuleSetsResponse, version uint32, after [
 		return nil
 	}
 	for _, disabled := range sets.Off {
-		if slices.ContainsFunc(after, func(r *rules.Rule) bool { return r.ID == disabled.Rule }) {
-			texts = append(texts, i18n.Textf("rule %s is off until %s, but activating this set would turn it on again immediately", disabled.Rule, formatUTC(disabled.UntilMs)))
+		switch until := formatUTC(disabled.UntilMs); {
+		case !slices.ContainsFunc(after, func(r *rules.Rule) bool { return r.ID == disabled.Rule }):
+		case protocol >= risk.FirstProtocolKeepingRulesOff:
+			texts = append(texts, i18n.Textf("rule %s stays off until %s, also in this set; if the set corrects the rule, turn it on afterward", disabled.Rule, until))
+		default:
+			texts = append(texts, i18n.Textf("rule %s is off until %s, but activating this set would turn it on again immediately; to keep it off, raise the protocol to 13 and turn the rule off again first", disabled.Rule, until))
 		}
 	}
 	return texts

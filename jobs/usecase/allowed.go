@@ -147,12 +147,7 @@ func WarnOfAllowedFraud(ctx context.Context, node *client.Client, outcome *apiv1
 	if len(allowed) == 0 {
 		return nil
 	}
-	var decisions []*apiv1.Decision
-	if outcome.DecisionId == "" {
-		decisions, _ = DecisionsWithTransactionID(ctx, node, outcome.TransactionId)
-	} else if d, err := node.Decision(ctx, outcome.DecisionId); err == nil {
-		decisions = append(decisions, d)
-	}
+	decisions := decisionsOfOutcome(ctx, node, outcome)
 	hasOtherPayments := len(decisions) > int(result.Decisions)
 	var keys []kindAndToken
 	for _, d := range decisions {

@@ -78,6 +78,7 @@ func (r PutException) Plan(ctx context.Context, node exceptionNode) (_ *PutExcep
 	if len(plan.Replaced) > 0 && plan.Replaced[0].Advice != r.Advice.String() {
 		text := i18n.Textf("this replaces your earlier exception, whose advice was %s", i18n.Keyword(plan.Replaced[0].Advice))
 		plan.Warnings.add(ExceptionReplacesAnother, text)
+		plan.NeedsConfirmation = true
 	}
 	return plan, nil
 }

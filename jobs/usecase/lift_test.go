@@ -118,13 +118,14 @@ func TestLift(t *testing.T) {
 
 	t.Run("an extension needs an own listing and a later end", func(t *testing.T) {
 		later := time.UnixMilli(own.ExpiresAtMs).Add(time.Hour)
-		_, err := usecase.ExtendListing{Listing: foreign, Until: later}.Plan(t.Context(), member)
+		_, err := extension(foreign, later).Plan(t.Context(), member)
 		wantFaultWith(t, err, "belongs to another institution")
-		_, err = usecase.ExtendListing{Listing: own, Until: time.Now()}.Plan(t.Context(), member)
+		_, err = extension(own, time.Now().Add(time.Hour)).Plan(t.Context(), member)
 		wantFaultWith(t, err, "already lasts that long")
-		plan, err := usecase.ExtendListing{Listing: own, Until: later}.Plan(t.Context(), member)
+		plan, err := extension(own, later).Plan(t.Context(), member)
 		must(t, err)
-		must(t, plan.Apply(t.Context(), n.author(member)))
+		_, err = plan.Apply(t.Context(), n.author(member))
+		must(t, err)
 		if got := n.listingOfMerchant(member, "0102/ONE").ExpiresAtMs; got != later.UnixMilli() {
 			t.Errorf("the listing ends at %d, want %d", got, later.UnixMilli())
 		}
@@ -139,7 +140,7 @@ func TestLift(t *testing.T) {
 		ended := n.listingOfMerchant(member, "0102/ENDS")
 		_, err = usecase.Lift{Listing: ended, Reason: withdrawn}.Plan(t.Context(), member)
 		wantFaultWith(t, err, "is no longer current")
-		_, err = usecase.ExtendListing{Listing: ended, Until: time.UnixMilli(own.ExpiresAtMs).Add(time.Hour)}.Plan(t.Context(), member)
+		_, err = extension(ended, time.UnixMilli(own.ExpiresAtMs).Add(time.Hour)).Plan(t.Context(), member)
 		wantFaultWith(t, err, "is no longer current")
 	})
 }
@@ -157,4 +158,8 @@ func wantOnlyWarning(t *testing.T, warnings usecase.Warnings, kind usecase.Warni
 	if len(warnings) > 1 || len(warnings) == 1 && !warnings.Has(kind) || len(warnings) == 0 && kind != "" {
 		t.Errorf("got the warnings %v, want only %q", warnings, kind)
 	}
+}
+
+func extension(l *apiv1.Listing, until time.Time) usecase.EditListing {
+	return usecase.EditListing{Listing: l, Values: map[string]string{"expires": until.Format(time.RFC3339Nano)}, OnlyExtends: true}
 }

@@ -94,9 +94,10 @@ func (l *lister) wantChanges(result usecase.ImportResult, want client.Changes) {
 
 func (l *lister) extend(listing *apiv1.Listing) {
 	l.t.Helper()
-	plan, err := usecase.ExtendListing{Listing: listing, Until: l.now.Add(extendedDays * 24 * time.Hour)}.Plan(l.t.Context(), l.c)
+	plan, err := extension(listing, l.now.Add(extendedDays*24*time.Hour)).Plan(l.t.Context(), l.c)
 	must(l.t, err)
-	must(l.t, plan.Apply(l.t.Context(), l.author))
+	_, err = plan.Apply(l.t.Context(), l.author)
+	must(l.t, err)
 }
 
 // loseAppeal concedes a complaint about each current listing of an identifier.
@@ -232,8 +233,8 @@ func (m *listModel) applyRow(key modelKey, row *modelRow, file *modelFile) (canU
 	if shortens {
 		file.endingEarlier++
 	}
-	canUndo = !isListed || shortens || next.note != listing.note
-	if canUndo || extends {
+	canUndo = !isListed || shortens || extends || next.note != listing.note
+	if canUndo {
 		m.listings[key] = next
 	}
 	return canUndo

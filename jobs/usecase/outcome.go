@@ -3,9 +3,11 @@ package usecase
 import (
 	"context"
 	"errors"
+	"slices"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	paymentoutcome "github.com/risknet/risknet/risk/outcome"
 )
 
 // maxChecksOfTransaction limits how many decisions with one transaction id are read.
@@ -43,4 +45,25 @@ func DecisionsWithTransactionID(ctx context.Context, node outcomeNode, transacti
 		return nil
 	})
 	return decisions, err
+}
+
+// ReplacesFraud reports whether recording result would withdraw the fraud or chargeback of a decision.
+func ReplacesFraud(d *apiv1.Decision, result string) bool {
+	return result == confirmedGood && paymentoutcome.Parse(d.LastFinding().GetResult()).IsFraud()
+}
+
+// MayReplaceFraud is like [ReplacesFraud] for any decision with the outcome's ids.
+func MayReplaceFraud(ctx context.Context, node *client.Client, outcome *apiv1.PaymentOutcome) bool {
+	isReplaced := func(d *apiv1.Decision) bool { return ReplacesFraud(d, outcome.Result) }
+	return outcome.Result == confirmedGood && slices.ContainsFunc(decisionsOfOutcome(ctx, node, outcome), isReplaced)
+}
+
+// decisionsOfOutcome ignores errors, because a caller that may report outcomes need not be allowed to search.
+func decisionsOfOutcome(ctx context.Context, node *client.Client, outcome *apiv1.PaymentOutcome) (decisions []*apiv1.Decision) {
+	if outcome.DecisionId == "" {
+		decisions, _ = DecisionsWithTransactionID(ctx, node, outcome.TransactionId)
+	} else if d, err := node.Decision(ctx, outcome.DecisionId); err == nil {
+		decisions = append(decisions, d)
+	}
+	return decisions
 }

@@ -46,6 +46,9 @@ func (r RollBackRules) Plan(ctx context.Context, node explain.Node) (*RulesPlan,
 		return plan, nil
 	}
 	plan.EndedRollout = state.rolloutEndedBy(r.To)
+	if state.Network.Protocol >= risk.FirstProtocolKeepingRulesOff {
+		return plan, nil
+	}
 	for _, off := range state.Off {
 		plan.Warnings.add(RulesOffEnds,
 			i18n.Textf("warning: rule %s was turned off only for the set in force; turn it off again if the earlier set contains it", off.Rule))

@@ -29,7 +29,7 @@ const (
 // RulesState is the hub's rule sets, and what the network's protocol can do with them.
 type RulesState struct {
 	*apiv1.RuleSetsResponse
-	network *apiv1.NetworkResponse
+	Network *apiv1.NetworkResponse
 }
 
 // ReadRulesState reads the state from a node.
@@ -59,11 +59,11 @@ func (s *RulesState) needsApproval(source []byte) bool {
 // VerifyKeysToActivate fails if a set could be published, but not be put in force with the author's keys.
 func (s *RulesState) VerifyKeysToActivate(author *client.Author, source []byte) error {
 	keyCount := len(author.KeyIDs())
-	if !s.needsApproval(source) || keyCount >= int(s.network.Threshold) {
+	if !s.needsApproval(source) || keyCount >= int(s.Network.Threshold) {
 		return nil
 	}
 	return problem.Errorf("activate: a new rule set must be signed with %d hub keys, but you are using only %d; nothing was published. Add --draft FILE so that another key holder can sign",
-		s.network.Threshold, keyCount)
+		s.Network.Threshold, keyCount)
 }
 
 // Fingerprint changes with the set in force, its stop limit, and the rollout.

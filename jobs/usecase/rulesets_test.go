@@ -63,7 +63,7 @@ func testRulesOfTheHub(t *testing.T, hub *client.Client, author *client.Author) 
 		{name: "on while it is on", request: usecase.SwitchRule{Rule: "large"}, wantErr: "is not off"},
 		{name: "off", request: usecase.SwitchRule{Rule: "large", IsOff: true, Hours: 1}},
 		{name: "shadow again", request: usecase.StageRules{Version: 2, Stage: risk.RulesInShadow}},
-		{name: "rollback", request: usecase.RollBackRules{Now: time.Now()}, ended: 2, warning: usecase.RulesOffEnds},
+		{name: "rollback", request: usecase.RollBackRules{Now: time.Now()}, ended: 2},
 		{name: "second rollback", request: usecase.RollBackRules{Now: time.Now()}, wantErr: "was rolled back"},
 		{name: "an earlier set needs one key", request: usecase.StageRules{Version: 3, Stage: risk.RulesEverywhere}},
 	} {
@@ -86,6 +86,9 @@ func testRulesOfTheHub(t *testing.T, hub *client.Client, author *client.Author) 
 	}
 	last, err := usecase.ReadRulesState(t.Context(), hub)
 	must(t, err)
+	if len(last.Off) != 1 || last.Off[0].Rule != "large" {
+		t.Errorf("after two changes of the set, these rules are off: %v", last.Off)
+	}
 	if last.Active != 3 || last.VerifySeen(first.Fingerprint()) == nil || last.VerifySeen(last.Fingerprint()) != nil {
 		t.Errorf("set %d is in force, with the fingerprint %s after %s", last.Active, last.Fingerprint(), first.Fingerprint())
 	}

@@ -2,6 +2,7 @@ package usecase
 
 import (
 	"context"
+	"fmt"
 	"slices"
 
 	"github.com/risknet/risknet/api/listing"
@@ -19,7 +20,7 @@ type TerminationNode interface {
 }
 
 // TerminationCorrection makes a termination replace the institution's earlier ones of the same merchant number.
-// Plan it before the termination is imported, and apply it afterwards, so that the owner is listed at all times.
+// As a part of the [Import], it ends them last, so that the owner is listed at all times and one undo restores them.
 type TerminationCorrection struct {
 	// Earlier has the merchant's listing in each earlier case.
 	Earlier []*apiv1.Listing
@@ -101,6 +102,14 @@ func (c *TerminationCorrection) refuseLinked(ctx context.Context) error {
 	return nil
 }
 
+// EarlierValues describes the earlier cases. It changes if they do.
+func (c *TerminationCorrection) EarlierValues() (text string) {
+	for _, l := range c.Earlier {
+		text += fmt.Sprintln(l.Id, len(l.Identifiers), client.ListingFields(l))
+	}
+	return text
+}
+
 // Dropped returns the identifiers of a case that the termination does not name. It leaves out the card that was
 // added for an account, which ends with that account.
 func (c *TerminationCorrection) Dropped(l *apiv1.Listing) []*apiv1.CaseListing {
@@ -114,14 +123,11 @@ func namedMembers(l *apiv1.Listing) []*apiv1.CaseListing {
 	return slices.DeleteFunc(slices.Clone(l.Identifiers), (*apiv1.CaseListing).GetAddedCard)
 }
 
-// Apply lifts all that the earlier cases list beyond the imported termination, and adds that to the import's result.
-func (c *TerminationCorrection) Apply(ctx context.Context, to client.Sender, result *ImportResult) error {
-	if len(c.Earlier) == 0 {
-		return nil
-	}
+// lift lifts all that the earlier cases list beyond the imported termination, and returns the number of listings.
+func (c *TerminationCorrection) lift(ctx context.Context, to client.Sender) (int, error) {
 	cases, err := c.readCases(ctx)
 	if err != nil || len(cases) == 0 {
-		return err
+		return 0, err
 	}
 	current := slices.MaxFunc(cases, c.compareAsCurrent)
 	ending := c.Dropped(current)
@@ -129,25 +135,20 @@ func (c *TerminationCorrection) Apply(ctx context.Context, to client.Sender, res
 		ending = append(ending, namedMembers(other)...)
 	}
 	if len(ending) == 0 {
-		return nil
+		return 0, nil
 	}
 	ids := make([]risk.ListingID, len(ending))
 	for i, member := range ending {
 		if ids[i], err = risk.ParseItemID(member.Listing); err != nil {
-			return err
+			return 0, err
 		}
 	}
 	// The network counts early withdrawals as the reporter's errors, but not lifts with this reason.
 	lift := &LiftPlan{IDs: ids, Reason: risk.LiftKeepingCase, note: "It was replaced by a corrected termination."}
-	lifted, err := lift.Apply(ctx, to, nil)
-	if err != nil {
-		return problem.Errorf("the termination is reported, but the earlier case has not ended: %w; send the form again", err)
+	if _, err := lift.Apply(ctx, to, nil); err != nil {
+		return 0, problem.Errorf("the termination is reported, but the earlier case has not ended: %w; send the form again", err)
 	}
-	if result.Size == 0 {
-		result.From = lifted.FirstLeaf
-	}
-	result.Size = lifted.LedgerSize // an undo then restores the earlier case too
-	return nil
+	return len(ids), nil
 }
 
 // compareAsCurrent orders cases by how well they match the termination. The import has created or continued the best.

@@ -178,6 +178,7 @@ var undoSkipTexts = []struct{ reason, format string }{
 	{"reporter", "skips %s that the reporter has lifted as an error"},
 	{"time", "skips %s that expired in the meantime"},
 	{"changed", "skips %s that the reporter has since changed again"},
+	{"extended", "leaves the later expiry of %s, because the earlier one was not saved; to shorten a listing, report it with that date"},
 }
 
 func (p *UndoPlan) addSkips() {

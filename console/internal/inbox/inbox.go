@@ -214,7 +214,7 @@ func (h *Handlers) addPassedMoney(pc *web.Page, rows []inboxEntry) {
 
 // needsDecision reports whether only an answer or a decision closes the entry.
 func needsDecision(e *apiv1.InboxEntry) bool {
-	return partner.WaitsForAnswer(e) || escrow.WaitsForDecision(e) || e.MerchantLink.WaitsForDecision()
+	return partner.WaitsForAnswer(e) || escrow.WaitsForDecision(e) || e.MerchantLink.WaitsForDecision() || e.AwaitsComplaintResponse()
 }
 
 func hasResult(e *apiv1.InboxEntry) bool { return e.Partner == "" && e.MerchantLink == nil }

@@ -25,6 +25,8 @@ type Command struct {
 	isLarge  bool
 	undo     risk.LeafRange
 	undone   int
+
+	savesDates bool
 }
 
 // largeCommand is the number of items from which an unmarked command may be one of several.
@@ -35,7 +37,7 @@ func (c *Counts) addCommandOf(reporter risk.ID, index uint64, leaf *risk.Leaf, c
 	owner := command.Author
 	switch p := command.Params.(type) {
 	case *risk.Listings:
-		out.importID = p.Import
+		out.importID, out.savesDates = p.Import, p.SavesDates
 		c.addSuspensions(leaf, command)
 	case *risk.EndImport:
 		out.importID, out.isEnd = p.Import, true
@@ -94,6 +96,10 @@ func (c *Command) addItem(index uint16, item *risk.Item, status risk.Status) {
 		c.Listed = append(c.Listed, index)
 	case risk.Revised, risk.WasRenewed:
 		c.Revised++
+	case risk.Extended:
+		if c.savesDates {
+			c.Revised++
+		}
 	case risk.Lifted, risk.Erased:
 		c.Lifted++
 	}

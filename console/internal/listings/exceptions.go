@@ -225,7 +225,11 @@ func (h *Handlers) readException(pc *web.Page) (_ *usecase.PutExceptionPlan, err
 	if request.Subject, err = pc.TypedSubject(request.Kind.String(), request.Value); err != nil {
 		return nil, err
 	}
-	return request.Plan(pc.Context(), h.Node)
+	plan, err := request.Plan(pc.Context(), h.Node)
+	if err != nil {
+		return nil, err
+	}
+	return plan, pc.VerifyUnchanged(exceptionValues(plan.Replaced...))
 }
 
 // withAuthor names the user to the node. A desk has already named its two persons.
@@ -277,6 +281,7 @@ func (h *Handlers) showExtendException(pc *web.Page, formErr error) error {
 	if err != nil {
 		return err
 	}
+	pc.StartEdit(exceptionValues(exception))
 	return pc.ShowConfirm(&web.ConfirmView{
 		Title: "Extend an exception",
 		Texts: []string{
@@ -306,7 +311,7 @@ func readExceptionExtension(pc *web.Page, exception *apiv1.Override, copies ...*
 }
 
 func (h *Handlers) extendException(pc *web.Page) error {
-	exception, err := h.exceptionFromURL(pc)
+	exception, err := h.unchangedException(pc)
 	if err != nil {
 		return err
 	}
@@ -329,6 +334,7 @@ func (h *Handlers) endExceptionPage(pc *web.Page) error {
 	if err != nil {
 		return err
 	}
+	pc.StartEdit(exceptionValues(exception))
 	return pc.ShowConfirm(&web.ConfirmView{
 		Title: "Remove an exception",
 		Texts: []string{
@@ -341,7 +347,7 @@ func (h *Handlers) endExceptionPage(pc *web.Page) error {
 }
 
 func (h *Handlers) endException(pc *web.Page) error {
-	exception, err := h.exceptionFromURL(pc)
+	exception, err := h.unchangedException(pc)
 	if err != nil {
 		return err
 	}

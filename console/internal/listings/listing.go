@@ -32,8 +32,9 @@ type listingView struct {
 	ActionsTaken []string // actions that institutions took because of the listing
 	Appeals      []payments.AppealView
 	Confirmation string // shown after a withdrawal
-	UndoURL      string // of the page that undoes the withdrawal
+	UndoURL      string // of the page that undoes the withdrawal or the edit
 	ExtendURL    string
+	EditURL      string
 	SubjectURL   string
 	LedgerEntry  string // ledger entry number, if the user may read the ledger
 	ObjectionURL string // empty if no objection is possible
@@ -80,6 +81,7 @@ func (h *Handlers) listingPage(pc *web.Page) error {
 		StateReason:  listing.Why,
 		IsCurrent:    slices.Contains(web.CurrentListingStates, listing.State),
 		ExtendURL:    web.URL("listings/"+listing.Id+"/extend", subjectQuery),
+		EditURL:      web.URL("listings/"+listing.Id+"/edit", subjectQuery),
 		SubjectURL:   web.URL("about", subjectQuery),
 		ObjectionURL: h.ObjectionLink([]*apiv1.Listing{listing}),
 	}
@@ -105,6 +107,9 @@ func (h *Handlers) listingPage(pc *web.Page) error {
 		if listing.State == risk.Withdrawn.String() && pc.URL.Query().Has("undo") {
 			page.UndoURL = web.UndoURL(leaf, leaf+1, "")
 		}
+	}
+	if from, to, err := usecase.ParseUndoRange(pc.URL.Query().Get("edited")); err == nil {
+		page.UndoURL = web.UndoURL(from, to, "")
 	}
 	for _, t := range listing.Taken {
 		page.ActionsTaken = append(page.ActionsTaken, pc.Translate("%s: %d institutions", pc.TermLabel(t.Action), t.Institutions))
@@ -170,6 +175,7 @@ func (h *Handlers) showExtend(pc *web.Page, formErr error) error {
 	if err != nil {
 		return err
 	}
+	pc.StartEdit(client.ListingFields(listing))
 	until := time.UnixMilli(max(listing.ExpiresAtMs, wallclock.Now().UnixMilli())).Add(defaultListingPeriod)
 	return pc.ShowConfirm(&web.ConfirmView{Title: "Extend a listing", Texts: []string{
 		pc.Translate("%s, listing %s: %s.", pc.SubjectLabel("", listing.Kind), listing.Id, pc.RiskTypeName(listing.Code)),
@@ -182,35 +188,6 @@ func (h *Handlers) showExtend(pc *web.Page, formErr error) error {
 		Value: until.Format(time.DateOnly),
 	}},
 		ButtonText: pc.Translate("Confirm extension"), BackURL: h.NewListingRow(pc, listing, nil).URL}, formErr)
-}
-
-// readExtension plans the extension that the form asks for.
-func (h *Handlers) readExtension(pc *web.Page) (*usecase.ExtendListingPlan, *apiv1.Listing, error) {
-	listing, err := h.listingFromURL(pc)
-	if err != nil {
-		return nil, nil, err
-	}
-	until, err := web.EndOfDay(pc.PostForm.Get("until"))
-	if err != nil {
-		return nil, nil, err
-	}
-	extension, err := usecase.ExtendListing{Listing: listing, Until: until}.Plan(pc.Context(), h.Node)
-	return extension, listing, err
-}
-
-func (h *Handlers) extendListing(pc *web.Page) error {
-	extension, _, err := h.readExtension(pc)
-	if err != nil {
-		return err
-	}
-	author, err := pc.Author()
-	if err != nil {
-		return err
-	}
-	if err := extension.Apply(pc.Context(), author); err != nil {
-		return err
-	}
-	return pc.Redirect(web.URL("listings/"+pc.PathValue("id"), pc.URL.Query()))
 }
 
 // withdrawPage asks the user to confirm the withdrawal of a listing. The API calls this "lifting"

@@ -26,13 +26,40 @@ func (h *Handlers) planException(pc *web.Page) (*web.Plan, error) {
 	return plan, nil
 }
 
+// confirmReplacement asks before an exception replaces one with other advice.
+func (h *Handlers) confirmReplacement(pc *web.Page) (*web.Confirmation, error) {
+	exception, err := h.readException(pc)
+	if err != nil || !exception.NeedsConfirmation {
+		return nil, err
+	}
+	plan, err := h.planException(pc)
+	return &web.Confirmation{Plan: plan, Title: "Add an exception", ButtonText: pc.Translate("Replace the exception"), BackURL: "exceptions"}, err
+}
+
+// exceptionValues returns what an edit of the exceptions starts from.
+func exceptionValues(exceptions ...*apiv1.Override) (values []any) {
+	for _, e := range exceptions {
+		values = append(values, e.Advice, e.ExpiresAtMs, e.Comment)
+	}
+	return values
+}
+
+// unchangedException returns the exception in the URL, if it is still the one that the user has seen.
+func (h *Handlers) unchangedException(pc *web.Page) (*apiv1.Override, error) {
+	exception, err := h.exceptionFromURL(pc)
+	if err != nil {
+		return nil, err
+	}
+	return exception, pc.VerifyUnchanged(exceptionValues(exception))
+}
+
 func describeException(l web.Locale, e *apiv1.Override) string {
 	return l.Translate("%s until %s: %s", l.TermLabel(e.Advice), web.FormatTime(e.ExpiresAtMs), e.Comment)
 }
 
 // planOfException begins a plan about the exception in the URL.
 func (h *Handlers) planOfException(pc *web.Page) (*web.Plan, *apiv1.Override, error) {
-	exception, err := h.exceptionFromURL(pc)
+	exception, err := h.unchangedException(pc)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -76,17 +103,6 @@ func planOfListing(pc *web.Page, listing *apiv1.Listing) (plan *web.Plan, err er
 
 func (h *Handlers) isOursAndCurrent(listing *apiv1.Listing) bool {
 	return listing.Reporter == h.Node.Profile().Reporter && !ListingHasEnded(listing)
-}
-
-func (h *Handlers) planExtension(pc *web.Page) (*web.Plan, error) {
-	_, listing, err := h.readExtension(pc)
-	if err != nil {
-		return nil, err
-	}
-	plan, err := planOfListing(pc, listing)
-	plan.Fields = []string{"until"}
-	plan.Add(pc.Translate("Last day of the listing"), pc.PostForm.Get("until"))
-	return plan, err
 }
 
 func (h *Handlers) planLift(pc *web.Page) (*web.Plan, error) {

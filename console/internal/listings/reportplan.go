@@ -1,13 +1,13 @@
 package listings
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console/internal/web"
@@ -67,15 +67,25 @@ func (h *Handlers) recount(ctx context.Context, r *report, tried importResult) (
 	if err != nil {
 		return nil, err
 	}
-	request.DryRun = true
-	plan, err := request.Plan(ctx, struct{ usecase.ImportNode }{h.Node}) // only a whole client compares with payments
-	if err != nil {
-		return nil, err
+	current, err := request.Recount(ctx, h.Node)
+	if err == nil && current.Overwritten != 0 && current.Overwritten != tried.Overwritten {
+		err = web.ErrChanged
 	}
-	current, err := plan.Apply(ctx, nil, usecase.ImportWatcher{})
 	current.Warnings = tried.Warnings
 	tried.ImportResult = current
-	return &tried, cmp.Or(err, current.HeldBack)
+	return &tried, err
+}
+
+// isOutdated reports whether a report would replace values that its preview did not show. correction may be nil.
+func (h *Handlers) isOutdated(ctx context.Context, r *report, tried *importResult, correction *usecase.TerminationCorrection) bool {
+	if correction != nil {
+		return correction.EarlierValues() != tried.correction.EarlierValues()
+	}
+	if tried.Read > maxRecountedRecords {
+		return false
+	}
+	_, err := h.recount(ctx, r, *tried)
+	return errors.Is(err, web.ErrChanged) // the import reports any other error
 }
 
 // attachReport gives a new proposal its copy of the report, and an approved one the start of its ledger range.
@@ -99,13 +109,18 @@ func describeImport(l web.Locale, plan *web.Plan, tried *importResult) {
 
 func describeReportForm(pc *web.Page, plan *web.Plan, r *report) {
 	mainFields, otherFields := reportForm(pc.Locale, r.triedAt)
-	columns := r.dryRun.Result.(*importResult).Columns
+	tried := r.dryRun.Result.(*importResult)
 	for _, field := range slices.Concat(mainFields, otherFields) {
 		text := pc.ValueText(field, r.values.Get(field.Name))
-		if slices.ContainsFunc(columns, func(c client.Column) bool { return c.Field == field.Name }) {
+		if field.Name == "expires" && r.file == nil && tried.Expiry != 0 {
+			text = time.UnixMilli(tried.Expiry).Format(time.DateOnly)
+		}
+		if slices.ContainsFunc(tried.Columns, func(c client.Column) bool { return c.Field == field.Name }) {
 			text = strings.TrimSpace(text + " " + pc.Translate("(unless the file specifies otherwise)"))
 		}
-		plan.Add(pc.Translate(field.Label), text)
+		if isChanged := func(c client.FieldChange) bool { return c.Field == field.Name }; r.file != nil || !slices.ContainsFunc(tried.Fields, isChanged) {
+			plan.Add(pc.Translate(field.Label), text)
+		}
 	}
 }
 

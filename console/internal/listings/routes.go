@@ -59,6 +59,7 @@ func (h *Handlers) Area() web.Area {
 
 			"GET /listings/{id}":        h.listingPage,
 			"GET /listings/{id}/extend": h.extendPage,
+			"GET /listings/{id}/edit":   h.editPage,
 			"GET /listings/{id}/lift":   h.withdrawPage,
 
 			"GET /private-lists": h.privateListsPage,
@@ -84,9 +85,10 @@ func (h *Handlers) Area() web.Area {
 			"POST /listings":             {Apply: h.searchListings, Show: h.showSearchFault},
 			"POST /found":                {Apply: h.startListingSearch},
 			"POST /undo":                 {Plan: h.planUndo, Apply: h.undo},
-			"POST /listings/{id}/extend": {Plan: h.planExtension, Apply: h.extendListing, Show: h.showExtend},
+			"POST /listings/{id}/extend": {Plan: h.planEdit, Apply: h.editListing, Show: h.showExtend},
+			"POST /listings/{id}/edit":   web.Change{Plan: h.planEdit, Apply: h.editListing, Show: h.showEdit}.Asking(h.confirmEdit),
 			"POST /listings/{id}/lift":   {Plan: h.planLift, Apply: h.withdrawListing, Show: h.showWithdraw},
-			"POST /exceptions":           {Plan: h.planException, Apply: h.addException, Show: h.showExceptions},
+			"POST /exceptions":           web.Change{Plan: h.planException, Apply: h.addException, Show: h.showExceptions}.Asking(h.confirmReplacement),
 			"POST /exceptions/extend":    {Plan: h.planExceptionExtension, Apply: h.extendException, Show: h.showExtendException},
 			"POST /exceptions/end":       {Plan: h.planExceptionEnd, Apply: h.endException},
 		},
@@ -94,6 +96,7 @@ func (h *Handlers) Area() web.Area {
 			"report": slices.Concat(mainFields, otherFields, payments.PaymentForm()), // a report may describe a payment
 
 			"terminate": terminationForm(web.Locale{}),
+			"listings":  slices.Concat(mainFields, otherFields),
 		},
 		Labels: labels,
 	}

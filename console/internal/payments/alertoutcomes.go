@@ -1,24 +1,101 @@
 package payments
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
+
+	"golang.org/x/sync/errgroup"
 
 	"github.com/risknet/risknet/api/activity"
 	"github.com/risknet/risknet/api/stored"
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console/internal/web"
+	"github.com/risknet/risknet/jobs/usecase"
 	"github.com/risknet/risknet/risk/payment"
 )
 
-// recordResults records an outcome for the payments that are selected on an alert's page.
-func (h *Handlers) recordResults(pc *web.Page, group *AlertGroup) (string, error) {
-	selected := slices.DeleteFunc(slices.Clone(group.Payments), func(a *apiv1.Alert) bool {
+func selectedPayments(pc *web.Page, group *AlertGroup) []*apiv1.Alert {
+	return slices.DeleteFunc(slices.Clone(group.Payments), func(a *apiv1.Alert) bool {
 		return a.TransactionId == "" || !slices.Contains(pc.PostForm["transaction"], a.TransactionId)
 	})
+}
+
+// lastDecisions returns the last decision of each alert's payment, or nil where none is found.
+func (h *Handlers) lastDecisions(ctx context.Context, alerts []*apiv1.Alert) ([]*apiv1.Decision, error) {
+	last := make([]*apiv1.Decision, len(alerts))
+	var lookups errgroup.Group
+	lookups.SetLimit(8)
+	for i, alert := range alerts {
+		lookups.Go(func() error {
+			decisions, err := h.DecisionsWithTransactionID(ctx, alert.TransactionId)
+			if candidates := paymentsOfAlert(alert, stored.GroupAll(decisions)); len(candidates) > 0 {
+				last[i] = candidates[len(candidates)-1].Last().Source
+			}
+			return err
+		})
+	}
+	return last, lookups.Wait()
+}
+
+// addOutcomes leaves an outcome empty if it cannot be read in time.
+func (h *Handlers) addOutcomes(pc *web.Page, group *AlertGroup, rows []alertPayment) {
+	ctx, cancel := context.WithTimeout(pc.Context(), web.SlowDataTimeout)
+	defer cancel()
+	decisions, _ := h.lastDecisions(ctx, group.Payments[:len(rows)])
+	for i, d := range decisions {
+		if d != nil {
+			rows[i].Outcome = cmp.Or(d.LastFinding(), d.Authorization()).GetResult()
+		}
+	}
+}
+
+func (h *Handlers) confirmAlertResults(pc *web.Page) (*web.Confirmation, error) {
+	group, err := h.findAlertGroup(pc)
+	if err != nil {
+		return nil, err
+	}
+	decisions, err := h.lastDecisions(pc.Context(), selectedPayments(pc, group))
+	if err != nil {
+		return nil, err
+	}
+	return confirmReplacedFrauds(pc, decisions...)
+}
+
+func (h *Handlers) confirmOutcome(pc *web.Page) (*web.Confirmation, error) {
+	decision, err := h.Node.Decision(pc.Context(), pc.PathValue("id"))
+	if err != nil {
+		return nil, err
+	}
+	return confirmReplacedFrauds(pc, decision)
+}
+
+// confirmReplacedFrauds asks before the form's result replaces a recorded fraud.
+func confirmReplacedFrauds(pc *web.Page, decisions ...*apiv1.Decision) (*web.Confirmation, error) {
+	plan, result := &web.Plan{}, pc.PostForm.Get("result")
+	var replaced []string
+	for _, d := range decisions {
+		if d != nil && usecase.ReplacesFraud(d, result) {
+			replaced = append(replaced, d.Id)
+			plan.Add(cmp.Or(d.Payment.GetTransactionId(), d.Id), pc.TermLabel(d.LastFinding().Result)+" → "+pc.TermLabel(result))
+		}
+	}
+	if err := pc.VerifyUnchanged(replaced); err != nil || len(replaced) == 0 {
+		return nil, err
+	}
+	plan.Lines = []string{pc.Translate("Payments that will no longer count as frauds: %d.", len(replaced))}
+	page := &web.Confirmation{Plan: plan, Title: "Record an outcome", BackURL: strings.TrimPrefix(pc.URL.Path, "/")}
+	page.ButtonText = pc.Translate("Replace the recorded outcomes")
+	return page, nil
+}
+
+// recordResults records an outcome for the payments that are selected on an alert's page.
+func (h *Handlers) recordResults(pc *web.Page, group *AlertGroup) (string, error) {
+	selected := selectedPayments(pc, group)
 	reported := &apiv1.PaymentOutcome{}
 	if err := client.SetOutcome(reported, "result", pc.PostForm.Get("result")); err != nil {
 		return "", err

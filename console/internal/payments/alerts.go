@@ -63,6 +63,7 @@ type AlertView struct {
 type alertPayment struct {
 	Transaction, Amount, OriginalAdvice, CurrentAdvice, URL string
 	Rules                                                   string // rules that originally stopped the payment
+	Outcome                                                 string // only on the alert's own page
 	CheckedAtMS                                             int64
 }
 
@@ -209,6 +210,7 @@ func (h *Handlers) showAlert(pc *web.Page, confirmation string, formErr error) e
 	views := []AlertView{NewAlertView(pc, group, paymentsPerGroup)}
 	h.addCurrentStates(pc, []*AlertGroup{group}, views)
 	page := &views[0]
+	h.addOutcomes(pc, group, page.Payments)
 	page.ActionField = web.Field{Name: "action", Terms: web.AdviceNames()}
 	page.ResultField = web.Field{Name: "result", Terms: client.PaymentResults}
 	page.Error = pc.ExplainError(formErr)

@@ -49,10 +49,10 @@ func (h *Handlers) Area() web.Area {
 		Changes: web.Changes{
 			"POST /ask":                       {Apply: h.checkPayment},
 			"POST /decisions":                 {Apply: h.searchDecisions, Show: h.showSearchFault},
-			"POST /decisions/{id}":            {Apply: h.recordOutcome, Show: h.showDecision},
+			"POST /decisions/{id}":            web.Change{Apply: h.recordOutcome, Show: h.showDecision}.Asking(h.confirmOutcome),
 			"POST /decisions/{id}/identified": {Apply: h.recordIdentityCheck, Show: h.showDecision},
 			"POST /comparison":                {Apply: h.startComparison, Show: h.showComparisonFault},
-			"POST /alerts/{listing}":          {Apply: h.handleAlert, Show: h.showAlertFault},
+			"POST /alerts/{listing}":          web.Change{Apply: h.handleAlert, Show: h.showAlertFault}.Asking(h.confirmAlertResults),
 		},
 		Forms: map[string][]web.Field{
 			"ask":        PaymentForm(),

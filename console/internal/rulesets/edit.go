@@ -2,6 +2,7 @@ package rulesets
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"net/http"
@@ -17,6 +18,7 @@ import (
 // editView is the rule set editor, including any problems found in the text.
 type editView struct {
 	editor
+	After          string            // the version that was in force when the user began
 	IsCompiled     bool              // compilation was attempted; see Problems for the result
 	MergedRules    []string          // ids of rules that were merged into the active set
 	Diff           *signing.DiffView // difference from the active set; nil if no set is active
@@ -60,7 +62,9 @@ func (h *Handlers) editPage(pc *web.Page) error {
 			return err
 		}
 	}
-	return pc.Render(http.StatusOK, "edit.html", "Edit rules", web.URL("rules/edit", pc.URL.Query()), h.newEditView(source))
+	page := h.newEditView(source)
+	page.After = fmt.Sprint(sets.Active)
+	return pc.Render(http.StatusOK, "edit.html", "Edit rules", web.URL("rules/edit", pc.URL.Query()), page)
 }
 
 func submittedSource(pc *web.Page) ([]byte, error) {
@@ -78,9 +82,6 @@ func submittedSource(pc *web.Page) ([]byte, error) {
 // editRules compiles a rule set, then runs a trial or publishes it. If the text has errors, it
 // shows the editor again.
 func (h *Handlers) editRules(pc *web.Page) error {
-	if err := h.refuseOutdatedText(pc); err != nil {
-		return err
-	}
 	source, err := submittedSource(pc)
 	if err != nil {
 		return err
@@ -90,11 +91,11 @@ func (h *Handlers) editRules(pc *web.Page) error {
 		return err
 	}
 	action := pc.PostForm.Get("do")
-	if program == nil || action != "try" && action != "publish" {
+	if program == nil || page.Error != nil || action != "try" && action != "publish" {
 		return h.redirectToEditResult(pc, page)
 	}
 	if action == "try" || h.Desk != nil { // a desk never signs the network's rules
-		return h.startTrial(pc, &trialInput{Source: page.Source})
+		return h.startTrial(pc, &trialInput{Source: page.Source, After: page.After})
 	}
 	version, err := h.publishSource(pc, []byte(page.Source))
 	if err != nil {
@@ -140,7 +141,10 @@ func (h *Handlers) compileSource(pc *web.Page, source []byte) (*editView, *rules
 			return nil, nil, err
 		}
 	}
+	active := fmt.Sprint(sets.Active)
+	page.After = cmp.Or(pc.PostForm.Get("after"), active)
 	if rules.IsRulesOnly(source) && activeSet != nil {
+		page.After = active
 		merged, err := rules.Merge(activeSource, source)
 		if err != nil {
 			return page, nil, page.addProblems(pc, err)
@@ -148,6 +152,9 @@ func (h *Handlers) compileSource(pc *web.Page, source []byte) (*editView, *rules
 		page.MergedRules = append(merged.Added, merged.Replaced...)
 		source = merged.Source
 		page.Source = string(merged.Source)
+	}
+	if page.After != active { // the text would drop a colleague's changes
+		page.Error = pc.ExplainError(web.Errorf("rules: rule set %s has come into force since you opened the page, so nothing was done; open Rules and review it", active))
 	}
 	program, err := rules.CompileNew(source)
 	if err != nil {
@@ -184,17 +191,4 @@ func (h *Handlers) publishSource(pc *web.Page, source []byte) (uint32, error) {
 		h.signing.RememberTrial(published, *summary)
 	}
 	return version, nil
-}
-
-// refuseOutdatedText keeps the form for a new rule from dropping rules that a colleague has activated meanwhile.
-func (h *Handlers) refuseOutdatedText(pc *web.Page) error {
-	after := pc.PostForm.Get("after")
-	if after == "" {
-		return nil
-	}
-	sets, err := h.Node.RuleSets(pc.Context())
-	if active := fmt.Sprint(sets.GetActive()); err == nil && active != after {
-		return web.Errorf("rules: rule set %s has come into force since you opened the page, so nothing was done; open Rules and review it", active)
-	}
-	return err
 }

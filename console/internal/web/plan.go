@@ -143,6 +143,7 @@ func (pc *Page) propose(plan *Plan) error {
 		p.Subject, p.Identifier = EncodeSubject(plan.Subject), pc.Session.Identifiers.Lookup(plan.Subject)
 	}
 	p.Counts, p.Source = plan.Counts, desk.MaskNote(plan.Source, p.Identifier)
+	p.Basis = pc.PostForm.Get(basisField)
 	p.Fields, p.Notes = trail.Details{}, map[string]string{}
 	for _, name := range plan.Fields {
 		p.Fields[name] = pc.PostForm.Get(name)
@@ -187,7 +188,7 @@ func (pc *Page) formOf(p *team.Proposal) (Change, *Page) {
 	if p.Subject != "" {
 		address.RawQuery = url.Values{"subject": {p.Subject}}.Encode()
 	}
-	request := &http.Request{Method: http.MethodPost, URL: address, Header: http.Header{}, PostForm: url.Values{"value": {p.Identifier}}}
+	request := &http.Request{Method: http.MethodPost, URL: address, Header: http.Header{}, PostForm: url.Values{"value": {p.Identifier}, basisField: {p.Basis}}}
 	request.SetPathValue("id", p.Record)
 	for _, values := range []map[string]string{p.Fields, p.Notes} {
 		for name, value := range values {

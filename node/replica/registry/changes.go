@@ -141,6 +141,9 @@ func (reader *changeReader) readCommand(index uint64) (*apiv1.ListChangesRespons
 	if err != nil {
 		return nil, err
 	}
+	if command.Author == reader.reporter && index < reader.to {
+		reader.countLastingExtensions(leaf, command)
+	}
 	if extend, isExtend := command.Params.(*risk.Extend); isExtend && command.Author == reader.reporter && reader.req.Again {
 		return reader.readExtension(index, leaf, extend)
 	}
@@ -183,6 +186,10 @@ func (reader *changeReader) findChanges(index uint64, leaf *risk.Leaf, command *
 			ids, statuses = append(ids, risk.ItemID{Leaf: index, Item: uint16(i)}), append(statuses, risk.Created)
 		case risk.Revised, risk.WasRenewed:
 			ids, statuses = append(ids, outcome.Target), append(statuses, risk.Revised)
+		case risk.Extended:
+			if command.Params.(*risk.Listings).SavesDates {
+				ids, statuses = append(ids, outcome.Target), append(statuses, risk.Extended)
+			}
 		case risk.Lifted, risk.Erased:
 			ids, statuses = append(ids, outcome.Target), append(statuses, risk.Lifted)
 		}
@@ -221,6 +228,9 @@ func (reader *changeReader) describeListings(command *risk.Command, ids []risk.L
 		if listing != nil {
 			if err := reader.describeState(change, listing); err != nil {
 				return nil, err
+			}
+			if statuses[i] == risk.Extended && listing.ID.Leaf < reader.from { // the dates count as its content
+				change.WordsLeaf = max(change.WordsLeaf, listing.VersionHistory.Leaf)
 			}
 			reader.addToUndoHints(change, listing)
 		}

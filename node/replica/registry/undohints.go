@@ -13,6 +13,7 @@ type undoHints struct {
 	from, to      uint64
 	otherReporter risk.ID                 // another reporter with changes in the range, if any
 	olderListings map[risk.ListingID]bool // created before the range but changed within it
+	extended      uint64                  // older listings whose extension cannot be undone
 
 	reputation, reputationAfterUndo risk.Reputation // the reporter's track record
 }
@@ -49,6 +50,18 @@ func (reader *changeReader) readExtension(index uint64, leaf *risk.Leaf, extend 
 	return msg, nil
 }
 
+// countLastingExtensions counts the extensions of a command that has not saved the earlier dates.
+func (reader *changeReader) countLastingExtensions(leaf *risk.Leaf, command *risk.Command) {
+	if p, isListings := command.Params.(*risk.Listings); isListings && p.SavesDates {
+		return
+	}
+	for _, outcome := range risk.AllOutcomes(command.Params, leaf.Outcomes) {
+		if outcome.Status == risk.Extended && outcome.Target.Leaf < reader.from && !reader.olderListings[outcome.Target] {
+			reader.extended++
+		}
+	}
+}
+
 // addToUndoHints accounts for one changed listing. A listing that predates the range goes into
 // olderListings. Undoing a newer listing may affect the reporter's reputation.
 func (reader *changeReader) addToUndoHints(change *apiv1.ListingChange, listing *risk.Listing) {
@@ -71,7 +84,7 @@ func (reader *changeReader) summary() (*apiv1.ListChangesResponse, error) {
 	if err != nil {
 		return nil, err
 	}
-	resp := &apiv1.ListChangesResponse{LeftOut: reader.skippedCount}
+	resp := &apiv1.ListChangesResponse{LeftOut: reader.skippedCount, Extended: reader.extended}
 	if !reader.otherReporter.IsZero() {
 		resp.OtherReporter = reader.otherReporter.String()
 	}

@@ -90,6 +90,9 @@ func (k *Keeper) HandleEntry(ctx context.Context, req *apiv1.HandleEntryRequest)
 	if previous := k.Get(req.Id); req.State == StateDone && escrow.WaitsForDecision(previous) && previous.State != StateDone {
 		return nil, rpcerror.Errorf(problem.WrongState, "id: the orders in escrow are waiting for your decision; to close this entry, use risknet escrow decide")
 	}
+	if previous := k.Get(req.Id); req.State == StateDone && previous.AwaitsComplaintResponse() && previous.State != StateDone {
+		return nil, rpcerror.Errorf(problem.WrongState, "id: the complaint is waiting for your response; to close this entry, respond with risknet complaint, or in the console")
+	}
 	if link := k.Get(req.Id).GetMerchantLink(); req.State == StateDone && link.WaitsForDecision() {
 		return nil, rpcerror.Errorf(problem.WrongState, "id: only a decision closes this entry; use risknet link or the console to decide")
 	}

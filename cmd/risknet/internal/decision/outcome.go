@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"io"
+	"os"
 	"slices"
 	"strings"
 	"time"
@@ -121,6 +122,12 @@ The file can be CSV, XLSX or NDJSON, with these columns:
 
 func reportOneOutcome(cmd *cobra.Command, c *client.Client, o *OutcomeOptions) error {
 	setDayEnd(&o.outcome, o.dayEnd)
+	if usecase.MayReplaceFraud(cmd.Context(), c, &o.outcome) {
+		cli.Note(cmd, "warning: this replaces a recorded fraud or chargeback")
+		if err := cli.Confirm(cmd, !cli.IsTerminal(os.Stdin) || !cli.IsTerminal(os.Stderr), "Replace the outcome?"); err != nil {
+			return err
+		}
+	}
 	results, err := c.ReportOutcomes(cmd.Context(), []*apiv1.PaymentOutcome{&o.outcome})
 	if err != nil {
 		return err

@@ -1,7 +1,9 @@
 package list
 
 import (
+	"context"
 	"errors"
+	"io"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -9,6 +11,7 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/jobs/usecase"
 )
 
@@ -73,6 +76,9 @@ func runAdd(cmd *cobra.Command, o *importOptions, value string) error {
 	}
 	o.request.Input.Value = value
 	return shared.WithImportPlan(cmd, o.request, func(plan *usecase.ImportPlan, c *client.Client, author *client.Author) error {
+		if plan.NeedsConfirmation {
+			noteOverwrittenFields(cmd, c, o.request)
+		}
 		if err := o.confirm(cmd, plan); err != nil {
 			return err
 		}
@@ -106,4 +112,23 @@ func runAdd(cmd *cobra.Command, o *importOptions, value string) error {
 		}
 		return nil
 	})
+}
+
+// noteOverwrittenFields shows what a report replaces in our listing. It waits only briefly, because a report may be urgent.
+func noteOverwrittenFields(cmd *cobra.Command, c *client.Client, request usecase.Import) {
+	ctx, cancel := context.WithTimeout(cmd.Context(), 2*time.Second)
+	defer cancel()
+	if preview, err := request.Recount(ctx, c); err == nil && preview.Overwritten != 0 {
+		printFieldChanges(cmd.ErrOrStderr(), preview.Fields)
+	}
+}
+
+func printFieldChanges(w io.Writer, changes []client.FieldChange) {
+	for _, c := range changes {
+		if c.Before == c.After {
+			cli.Printf(w, "%s changes in %s\n", c.Field, i18n.Count(c.Listings, "existing listing"))
+		} else {
+			cli.Printf(w, "%s changes from %q to %q\n", c.Field, c.Before, c.After)
+		}
+	}
 }

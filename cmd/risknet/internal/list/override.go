@@ -213,6 +213,9 @@ it when it comes back. Other institutions never receive it.`,
 				return err
 			}
 			shared.NoteWarnings(cmd, plan.Warnings)
+			if err := cli.Confirm(cmd, !plan.NeedsConfirmation || !isAttended(false), "Replace the exception?"); err != nil {
+				return err
+			}
 			list, err := plan.Apply(client.WithPerson(cmd.Context(), *person), c)
 			if err != nil {
 				return err

@@ -79,7 +79,7 @@ func previewRules(
 ) *client.DraftTrial {
 	if program, err := rules.Compile(plan.Source); err == nil {
 		noteWarnings(cmd, cli.Tr("rule set %d", version), warningsOf(program))
-		for _, warning := range explain.ReenabledRuleWarnings(plan.Before.RuleSetsResponse, version, program.Rules()) {
+		for _, warning := range explain.RulesOffWarnings(plan.Before.RuleSetsResponse, plan.Before.Network.Protocol, version, program.Rules()) {
 			cli.Note(cmd, "warning: %s", warning)
 		}
 	}
