@@ -100,5 +100,26 @@ func (h *Handlers) planAutoApproval(pc *web.Page) (*web.Plan, error) {
 	plan.Add(pc.Translate("Maximum amount"), partner.Amount(request.Amount, request.Currency))
 	plan.Add(pc.Translate("Maximum hours"), strconv.Itoa(cmp.Or(int(request.Hours), partner.MaxHoldHours)))
 	plan.Lines = []string{pc.Translate("Within these limits, this partner's hold requests are approved automatically. An amount of 0 turns automatic approval off.")}
-	return plan, nil
+	present, err := presentAutoApproval(pc, request)
+	if err != nil {
+		return nil, err
+	}
+	if present != nil {
+		amount := partner.Amount(present.Amount, present.Currency)
+		plan.Add(pc.Translate("Current automatic approval"), pc.Translate("%s for up to %d hours", amount, cmp.Or(int(present.Hours), partner.MaxHoldHours)))
+	}
+	return plan, pc.VerifyUnchanged(present.GetAmount(), present.GetHours())
+}
+
+// presentAutoApproval returns the limit that a request replaces, or nil.
+func presentAutoApproval(pc *web.Page, request *apiv1.SetAcceptanceRequest) (*apiv1.Acceptance, error) {
+	list, err := pc.Partners()
+	for _, p := range list {
+		for _, a := range p.Acceptances {
+			if p.Institution == request.Partner && a.Currency == request.Currency {
+				return a, nil
+			}
+		}
+	}
+	return nil, err
 }

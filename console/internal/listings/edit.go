@@ -116,7 +116,7 @@ func (h *Handlers) readEdit(pc *web.Page) (*usecase.EditListingPlan, *apiv1.List
 		if _, err := web.EndOfDay(pc.PostForm.Get("until")); err != nil {
 			return nil, nil, err
 		}
-		request.Values = map[string]string{"expires": pc.PostForm.Get("until")}
+		request.Values = map[string]string{"expires": max(pc.PostForm.Get("until"), present["expires"])} // the plan refuses the present day
 	}
 	edit, err := request.Plan(pc.Context(), h.Node)
 	return edit, listing, err

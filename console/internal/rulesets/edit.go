@@ -130,6 +130,7 @@ func (h *Handlers) editResultPage(pc *web.Page) error {
 func (h *Handlers) compileSource(pc *web.Page, source []byte) (*editView, *rules.Program, error) {
 	page := h.newEditView(source)
 	page.IsCompiled = true
+	page.TrialDays.Value = cmp.Or(pc.PostForm.Get("days"), page.TrialDays.Value)
 	sets, err := h.Node.RuleSets(pc.Context())
 	if err != nil {
 		return nil, nil, err

@@ -95,11 +95,10 @@ func switchRule(cmd *cobra.Command, request usecase.SwitchRule, yes bool) error 
 	})
 }
 
-// noteRulesOff prints the rules that are turned off in a newly activated set. Rules can still be
-// off from an earlier period in which the set was active.
+// noteRulesOff prints the rules that are off after an activation, even if the new set lacks them.
 func noteRulesOff(cmd *cobra.Command, sets *apiv1.RuleSetsResponse) {
 	for _, rule := range sets.Off {
-		cli.Note(cmd, "rule %s of this set is off until %s; to turn it on: risknet rules off %s --end",
+		cli.Note(cmd, "rule %s is still off until %s; to turn it on: risknet rules off %s --end",
 			rule.Rule, cli.TimeText(rule.UntilMs), rule.Rule)
 	}
 }
