@@ -55,6 +55,9 @@ func NewListingEdit(l *apiv1.Listing, values map[string]string) (*ListingEdit, e
 		after.body.Review = 0 // default: halfway to the new expiry
 	}
 	edit.versions, edit.Changes = append(edit.versions, after), after.changesFrom(before)
+	if len(edit.Changes) == 0 && !edit.IsExtension {
+		return edit, nil
+	}
 	_, err = after.body.Encode()
 	if err = cmp.Or(err, risk.CheckPublish(&after.item, now)); err != nil {
 		return nil, AsFieldError(err)
