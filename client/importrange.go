@@ -55,7 +55,7 @@ func (r positionRecorder) Do(
 		return receipt, nil
 	}
 	r.run.result.includeLedgerIndex(receipt.Leaf)
-	if slices.ContainsFunc(receipt.Outcomes, canBeUndone) {
+	if slices.ContainsFunc(receipt.Outcomes, r.run.canBeUndone) {
 		r.run.result.CanUndo = true
 		r.run.firstChange = min(receipt.Leaf, cmp.Or(r.run.firstChange, receipt.Leaf))
 	}
@@ -77,10 +77,11 @@ func (run *importRun) finalResult() ImportResult {
 	return result
 }
 
-// canBeUndone reports whether an undo can reverse an outcome. Merely extending the expiry does not
-// count.
-func canBeUndone(outcome *apiv1.Outcome) bool {
+// canBeUndone reports whether an undo can reverse an outcome.
+func (run *importRun) canBeUndone(outcome *apiv1.Outcome) bool {
 	switch outcome.Status {
+	case risk.Extended.String():
+		return run.SavesDates
 	case risk.Created.String(),
 		risk.CreatedAdditional.String(),
 		risk.Revised.String(),
@@ -134,7 +135,7 @@ func (run *importRun) withMark(params risk.Params) risk.Params {
 	}
 	run.mu.Lock()
 	defer run.mu.Unlock()
-	return &risk.Listings{Import: run.importID}
+	return &risk.Listings{Import: run.importID, SavesDates: run.SavesDates}
 }
 
 // markEnd marks the end of the import, and extends its range to the interrupted runs before it.

@@ -99,7 +99,7 @@ type ImportResult struct {
 	// From is the ledger index at which the import starts. An undo covers the range [From, Size); see
 	// [UndoCommand].
 	From uint64
-	// CanUndo is set if the import created, changed or lifted a listing. Extending an expiry cannot be undone.
+	// CanUndo is set if the import created, changed or lifted a listing. An extension counts only with SavesDates.
 	CanUndo bool
 
 	// Suspended is the number of records whose listings the hub has suspended. These listings stay suspended.
@@ -112,7 +112,8 @@ type ImportResult struct {
 // ImportEffects collects the effects of one import. Read it after the import has returned.
 type ImportEffects struct {
 	// Changes is nil if the import stopped early, or if a dry run could not compare every record with the listings.
-	Changes *Changes
+	Changes      *Changes
+	FieldChanges // only of a dry run
 	// Cleared lists the identifiers that were left out of their records, because their listings had been cleared.
 	Cleared []CellPosition
 	// Terminations lists the IDs of the terminations that a sync kept, although the file lacks their merchants.

@@ -89,7 +89,7 @@ func (im *Importer) Run(ctx context.Context, rows *RowReader) (ImportResult, err
 	if im.To != nil {
 		im.To = positionRecorder{im.To, run}
 	} else if im.Effects != nil && im.node != nil && !im.Reporter.IsZero() {
-		run.preview = &preview{repeatedLines: map[int]bool{}, shrinkingCases: map[string]bool{}}
+		run.preview = &preview{repeatedLines: map[int]bool{}, shrinkingCases: map[string]bool{}, updates: map[string]listingUpdate{}}
 		im.Comparer = cmp.Or[ReportComparer](im.Comparer, im.node)
 	}
 	im.Effects = cmp.Or(im.Effects, &ImportEffects{})
@@ -97,7 +97,7 @@ func (im *Importer) Run(ctx context.Context, rows *RowReader) (ImportResult, err
 	if run.marksLedger {
 		run.firstIdentifiers = firstIdentifiersOf(rows)
 	}
-	if im.Standing != nil { // lifts may follow the reports
+	if im.Standing != nil || im.LiftReplaced != nil { // lifts may follow the reports
 		run.startMarking()
 	}
 	run.watchForDeletedIdentifiers(rows)
@@ -143,6 +143,7 @@ func (im *Importer) Run(ctx context.Context, rows *RowReader) (ImportResult, err
 		err = run.addedToDraftErr // the next steps need the outcomes
 	}
 	if err == nil {
+		run.compareFields(ctx)
 		err = run.liftAndEnd(ctx, rows)
 		run.finishChanges()
 	}
@@ -157,6 +158,13 @@ func (run *importRun) liftAndEnd(ctx context.Context, rows *RowReader) error {
 	}
 	if err := run.liftRemoved(ctx, rows); err != nil {
 		return err
+	}
+	if run.LiftReplaced != nil && run.To != nil && run.result.Rejected == 0 {
+		lifted, err := run.LiftReplaced(ctx, run.To)
+		run.result.Lifted += lifted
+		if err != nil {
+			return err
+		}
 	}
 	return cmp.Or(run.markEnd(ctx), run.Effects.HeldBack)
 }

@@ -32,7 +32,7 @@ func pageAddresses(t *testing.T, c *console.Console, draft *client.CommandDraft)
 		"decisions/{id}/release": "decisions/" + decisionID + "/release",
 		"alerts/{listing}":       "alerts/41.7",
 		"report/{number}":        "report/0",
-		"listings/{id}":          "listings/41.7" + subjectQuery, "listings/{id}/extend": "listings/41.7/extend" + subjectQuery, "listings/{id}/lift": "listings/41.7/lift" + subjectQuery,
+		"listings/{id}":          "listings/41.7" + subjectQuery, "listings/{id}/extend": "listings/41.7/extend" + subjectQuery, "listings/{id}/edit": "listings/41.7/edit" + subjectQuery, "listings/{id}/lift": "listings/41.7/lift" + subjectQuery,
 		"exceptions/extend": "exceptions/extend" + subjectQuery, "exceptions/end": "exceptions/end" + subjectQuery,
 
 		"complaints/{id}": "complaints/" + complaintID, "complaints/drafts/{id}": "", // a download

@@ -162,7 +162,10 @@ func (n *Node) openFeatures() (err error) {
 		return err
 	}
 	if f.answers.Archive != nil {
-		f.answers.Archive.OnNewOutcomes = f.endIdentityChecks
+		f.answers.Archive.OnNewOutcomes = func(ctx context.Context, approved, frauds []*apiv1.Decision) {
+			f.endIdentityChecks(ctx, approved, frauds)
+			f.exceptions.EndReleases(ctx, frauds)
+		}
 		outcomeCounting{}.Connect(f.answers.Archive, n.checker)
 	}
 	recordPayer := func(q *check.Query) { n.rules.brake.RecordPayer(q) } // the brake opens later

@@ -35,6 +35,8 @@ type Import struct {
 	Sync, Anyway, Exact, Strict bool
 	AskCodeTable                func(*client.AmbiguousTypeError) (risk.CodeTable, error)
 
+	// Correction, if set, makes the import replace earlier terminations.
+	Correction *TerminationCorrection
 	// NamesOwnPayees is set if the records come from the institution's own payments. They are not compared with those.
 	NamesOwnPayees bool
 	// IsConfirmed says that the list is right, even if it is unusual.
@@ -201,7 +203,8 @@ type ImportWatcher struct {
 type ImportResult struct {
 	client.ImportResult
 	// Changes is nil for an own list; see also [client.ImportEffects].
-	Changes  *client.Changes
+	Changes *client.Changes
+	client.FieldChanges
 	Warnings Warnings
 	// HeldBack says why entries that are no longer in the file have not ended. If the size guard is the
 	// reason, nothing has changed. Otherwise the rest of the import is done.
@@ -232,7 +235,10 @@ func (p *ImportPlan) Apply(ctx context.Context, author *client.Author, watcher I
 	result, err := p.runUrgently(ctx, importer, author)
 	result.Warnings = append(result.Warnings, *silence...)
 	result.Warnings.addSkippedVictims(int(p.victims.skipped.Load()))
-	result.Changes = importer.Effects.Changes
+	result.Changes, result.FieldChanges = importer.Effects.Changes, importer.Effects.FieldChanges
+	if p.request.IsAttended && !importer.SavesDates && result.Changes != nil && result.Changes.Extended > 0 {
+		result.Warnings.addLastingExtension()
+	}
 	if err == nil && p.request.DryRun && p.node != nil && result.Changes == nil {
 		result.Warnings.add(WarnNotCompared, i18n.Textf("the records were not compared with your listings, which needs an up-to-date node"))
 	}
@@ -258,6 +264,9 @@ func (p *ImportPlan) newImporter(watcher ImportWatcher) *client.Importer {
 	if r.Here != nil {
 		p.victims.includesStolenCards = r.Input.Open == nil
 		importer.Own = &client.OwnExceptions{Advice: *r.Here, IncludesVictim: p.victims.includes}
+	}
+	if r.Correction != nil && len(r.Correction.Earlier) > 0 {
+		importer.LiftReplaced = r.Correction.lift
 	}
 	if r.NamedList != "" {
 		importer.Own = &client.OwnExceptions{Advice: risk.Observe} // only its tokens are used
@@ -287,7 +296,12 @@ func (p *ImportPlan) prepareWithNode(ctx context.Context, importer *client.Impor
 	if r.Input.Open != nil && (r.Sync || p.Rows.HasDelistingDates()) {
 		importer.Standing = importer.Past
 	}
-	return nil
+	if !p.hasChosenDates() {
+		return nil
+	}
+	network, err := p.node.Network(ctx)
+	importer.SavesDates = network.GetProtocol() >= risk.FirstProtocolSavingDates
+	return err
 }
 
 // reporter is zero for a profile that cannot report.

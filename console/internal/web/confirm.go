@@ -13,6 +13,7 @@ const Confirmed = "confirm"
 // keptForm is a form whose plan the user is reading. A browser cannot send a file a second time.
 type keptForm struct {
 	id, path string
+	query    string
 	values   url.Values
 	file     File
 }
@@ -36,7 +37,7 @@ func (pc *Page) ShowPlan(page Confirmation) error {
 
 // keepForm replaces the last form of this route, so that few files stay in memory.
 func (pc *Page) keepForm() (id string) {
-	kept := &keptForm{id: rand.Text(), path: pc.URL.Path, values: maps.Clone(pc.PostForm), file: pc.File}
+	kept := &keptForm{id: rand.Text(), path: pc.URL.Path, query: pc.URL.RawQuery, values: maps.Clone(pc.PostForm), file: pc.File}
 	pc.Session.keptForms.Store(pc.Pattern, kept)
 	return kept.id
 }
@@ -54,7 +55,7 @@ func (pc *Page) takeKeptForm(id string) (*keptForm, error) {
 func (pc *Page) restoreKeptForm(id, confirmedBy string) error {
 	kept, err := pc.takeKeptForm(id)
 	if err == nil {
-		pc.PostForm, pc.File = kept.values, kept.file
+		pc.PostForm, pc.File, pc.URL.RawQuery = kept.values, kept.file, kept.query
 		pc.PostForm.Set("do", confirmedBy)
 	}
 	return err

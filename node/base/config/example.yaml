@@ -47,10 +47,10 @@ log_key: log.key
 # sends the id to anyone.
 #reporter: ffeeddccbbaa99887766554433221100
 
-# Names of the certificates that may change exceptions, own lists and own rules, as passed
-# to risknet ca issue --name. Set it on each of your nodes. It replaces the [default
-# editors](../desk/exceptions.md): profile, desk, your institution's name and the hub's
-# signers.
+# Names of the certificates that may change exceptions, own lists, own rules and the
+# brake, as passed to risknet ca issue --name. Set it on each of your nodes. It replaces
+# the [default editors](../desk/exceptions.md): profile, desk, your institution's name and
+# the hub's signers.
 #editors: []
 
 # Names of your institution's certificates that may read all its decisions and outcomes
