@@ -95,7 +95,7 @@ func (a *Archive) decodeBriefly(ctx context.Context, records []timedRecord, outc
 			continue
 		}
 		brief := activity.Brief(d)
-		err := outcomes.Find(ID(checklog.IDOf(record.data)).Key(), d.AtMs-dayMillis, func(_ int64, record []byte) bool {
+		err := outcomes.Find(ID(checklog.IDOf(record.data)).Key(), d.AtMs-dayMillis, math.MaxInt64, func(_ int64, record []byte) bool {
 			if o := readOutcome(record); o.GetDecisionId() == d.Id {
 				brief.Outcomes = append(brief.Outcomes, &apiv1.PaymentOutcome{Result: o.Result, AtMs: o.AtMs})
 			}
