@@ -12,8 +12,6 @@ import (
 	"github.com/risknet/risknet/testnet/desktest"
 )
 
-const outdated = "have changed in the meantime"
-
 // formAddress returns where the page's form with this parameter is sent.
 func formAddress(page desktest.Page, parameter string) string {
 	return html.UnescapeString(page.Find(`action="/desk/([^"]*[?;]` + parameter + `=[^"]*)"`))

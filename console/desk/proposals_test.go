@@ -14,6 +14,8 @@ import (
 	"github.com/risknet/risknet/testnet/desktest"
 )
 
+const outdated = "have changed in the meantime"
+
 const (
 	casino  = "0102/CASINO-4711"
 	waiting = "Nothing has changed yet"

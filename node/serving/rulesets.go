@@ -105,6 +105,9 @@ func fillFormerSet(b *check.Batch, since int64) {
 // disabledRules returns the set's rules that are disabled at the given time.
 func disabledRules(activation *risk.RulesActivation, set check.RuleSet, now int64) []check.RuleOff {
 	off := []check.RuleOff{}
+	if set.Version == 0 {
+		return off
+	}
 	for _, rule := range activation.RulesOffAt(sha256.Sum256(set.Text), now) {
 		off = append(off, check.RuleOff{Rule: rule.Rule, Until: rule.Until})
 	}

@@ -60,14 +60,15 @@ func TestFillRulesDuringRollout(t *testing.T) {
 		{&risk.ActivateRules{Version: 1}, "runs 1a", "runs 1a"}, // there is no previous set
 		{&risk.SetRulesStage{Version: 2, Stage: risk.RulesEverywhere, StopLimitPPM: 20_000}, "runs 2b 1a, previous 1a since 2, limit 20000", "runs 2b 1a, previous 1a since 2, limit 20000"},
 		{&risk.SetRulesStage{Version: 3, Stage: risk.RulesInShadow}, "runs 2b 1a, previous 1a since 2, limit 20000, shadow 3c", "runs 2b 1a, previous 1a since 2, limit 20000, shadow 3c"},
-		{&risk.SwitchRule{Version: 2, Rule: "r", Millis: 1000}, "runs 2b 1a, previous 1a since 2, limit 20000, shadow 3c, off r", "runs 2b 1a, previous 1a since 2, limit 20000, shadow 3c, off r"},
-		{&risk.SetRulesStage{Version: 3, Stage: risk.RulesAtSomeInstitutions, StopLimitPPM: 30_000, Institutions: []string{"bank"}}, "runs 3c 2b 1a, previous 2b since 5, limit 30000, off in previous r", "runs 2b 1a, previous 1a since 2, limit 20000, shadow 3c, off r"},
-		{&risk.ActivateRules{Version: 3}, "runs 3c 2b 1a, previous 2b since 6, limit 10000, off in previous r", "runs 3c 2b 1a, previous 2b since 6, limit 10000, off in previous r"},
+		// The rule is off in every set.
+		{&risk.SwitchRule{Version: 2, Rule: "r", Millis: 1000}, "runs 2b 1a, previous 1a since 2, limit 20000, shadow 3c, off r, off in previous r", "runs 2b 1a, previous 1a since 2, limit 20000, shadow 3c, off r, off in previous r"},
+		{&risk.SetRulesStage{Version: 3, Stage: risk.RulesAtSomeInstitutions, StopLimitPPM: 30_000, Institutions: []string{"bank"}}, "runs 3c 2b 1a, previous 2b since 5, limit 30000, off r, off in previous r", "runs 2b 1a, previous 1a since 2, limit 20000, shadow 3c, off r, off in previous r"},
+		{&risk.ActivateRules{Version: 3}, "runs 3c 2b 1a, previous 2b since 6, limit 10000, off r, off in previous r", "runs 3c 2b 1a, previous 2b since 6, limit 10000, off r, off in previous r"},
 		// After a rollback, there is no previous set to revert to.
 		{&risk.RollbackRules{From: 3}, "runs 2b 1a, off r", "runs 2b 1a, off r"},
 		// Version 4 has the same text as version 2. So it does not count as a new set: the previous set is
-		// still 1a, and the rule r stays off.
-		{&risk.ActivateRules{Version: 4}, "runs 4b 2b 1a, previous 1a since 8, limit 10000, off r", "runs 4b 2b 1a, previous 1a since 8, limit 10000, off r"},
+		// still 1a.
+		{&risk.ActivateRules{Version: 4}, "runs 4b 2b 1a, previous 1a since 8, limit 10000, off r, off in previous r", "runs 4b 2b 1a, previous 1a since 8, limit 10000, off r, off in previous r"},
 	} {
 		l.At = l.At.Add(time.Millisecond)
 		l.Apply(l.Hub, c.command, nil, nil)

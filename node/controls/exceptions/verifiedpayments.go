@@ -75,7 +75,8 @@ func (checks *IdentityChecks) Records() verification.Records {
 // ApplyOutcomes ends the identity checks of approved payments, and those of payers and devices that took part in
 // a fraud. It writes to the disk at most once.
 func (checks *IdentityChecks) ApplyOutcomes(ctx context.Context, outcomes []verification.Outcome) {
-	if !slices.ContainsFunc(outcomes, checks.Records().HasEffect) || !checks.tracksPayments() {
+	known := recordsOf(checks.currentSet(), checks.Now().UnixMilli()) // unlike Records, this does not allocate
+	if !slices.ContainsFunc(outcomes, known.HasEffect) || !checks.tracksPayments() {
 		return
 	}
 	changes, err := checks.changeRecords(func(r verification.Records) (all []verification.Change) {
