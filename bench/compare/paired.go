@@ -194,7 +194,7 @@ func (c *contest) start(ctx context.Context) (err error) {
 	if c.declares {
 		return c.sides[1].declareCounters(ctx)
 	}
-	if !slices.ContainsFunc(c.pairing.rows, func(r pairedRow) bool { return r.redisRow != "" }) {
+	if !slices.ContainsFunc(c.rows, func(r pairedRow) bool { return r.redisRow != "" }) {
 		return nil
 	}
 	if c.redisPort, c.stopRedis, err = startRedis(ctx, 1); err != nil {
