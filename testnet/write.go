@@ -194,7 +194,6 @@ func (w *planWriter) writeNodeConfig(i int, tune func(*config.Config)) error {
 	cfg.Data, cfg.TokenKeys, cfg.LogKey = "data", "token.keys", "log.key"
 	cfg.FaultControl = "fault.sock"
 	cfg.Disk.Reserve = 256 << 20 // small, because several nodes with little data share a disk
-	cfg.Decisions.LimitBytes()   // a load test must not fill a developer's disk
 	cfg.Listen = config.Listen{Raft: n.Raft, API: n.API, HTTP: n.HTTP, Redis: n.Redis}
 	cfg.Redis.Plain = true
 	cfg.TLS = config.TLS{CA: "../../ca.pem", Certificate: "tls.pem", Key: "tls.key"}

@@ -72,7 +72,7 @@ type FraudFinder struct {
 	watched     []*apiv1.Subject // payees for readPayerSpans
 	testimony   fraudTestimony
 	unsent      unsentReports
-	export      exportEnd
+	export      exportPeriod
 	keys        *client.Keyring
 	rows        bytes.Buffer
 }
@@ -110,7 +110,7 @@ func (f *FraudFinder) Find(ctx context.Context, from, to time.Time) (count int, 
 	}
 	f.frauds, count = indexByTransaction(frauds, from)
 	f.withdrawn, _ = indexByTransaction(withdrawn, from)
-	f.export = exportEnd{nowMs: f.evidence.search.Now()}
+	f.export = exportPeriod{nowMs: f.evidence.search.Now()}
 	if err == nil {
 		f.watchContestedPayees(ctx)
 	}

@@ -34,7 +34,7 @@ func (u *unsentReports) add(line *fraudLine) {
 // a fraud shows that the file is outdated. With isStrict, an unreachable node is an error too, and so is a fraud of the
 // last week whose report was held back. The selected rows are valid in any case.
 func (f *FraudFinder) Err(isStrict bool) error {
-	switch line, missed := f.unsent.heldBack, f.fraudMissedByExport(); {
+	switch line, missed := f.unsent.heldBack, f.fraudMissedByExport(isStrict); {
 	case f.unsent.hasFraud && !f.unsent.hasSubject:
 		return problem.Errorf("%s: missing or invalid for every fraud in the file; check the column, and add --institution-code if its numbers lack the institution's code",
 			strings.Join(f.Subjects, ", "))

@@ -37,12 +37,9 @@ type Decisions struct {
 // MayGrow reports whether decisions may use more than Bytes, because that setting was left out.
 func (d *Decisions) MayGrow() bool { return d.Bytes == defaultDecisionBytes && !d.isDefaultExplicit }
 
-// LimitBytes makes Bytes a limit, as if the file set it.
-func (d *Decisions) LimitBytes() { d.isDefaultExplicit = d.Bytes == defaultDecisionBytes }
-
 // setDefaults replaces unsetDecisionBytes.
 func (d *Decisions) setDefaults() {
-	d.LimitBytes()
+	d.isDefaultExplicit = d.Bytes == defaultDecisionBytes
 	if d.Bytes == unsetDecisionBytes {
 		d.Bytes = defaultDecisionBytes
 	}

@@ -64,7 +64,7 @@ func Open(e *env.Env, checkWritable func() error, keys *serving.Keys) (*Service,
 	keepsDecisions := c.Keep != 0 && c.Bytes != 0
 	if keepsDecisions {
 		s.options.Keep, s.options.KeepAllowed, s.options.Bytes = c.Keep, c.KeepAllowed, c.Bytes
-		if c.MayGrow() {
+		if isTestNetwork := e.Config.FaultControl != ""; c.MayGrow() && !isTestNetwork { // a load test must not fill the disk
 			s.options.DiskSpace = func() (free, size uint64, err error) { return system.DiskSpace(e.Config.Data) }
 		}
 	}
