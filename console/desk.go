@@ -51,7 +51,8 @@ var deskPages = map[web.Access][]string{
 		"GET /warnings.csv", "GET /complaints.csv", "GET /network.csv", "GET /permits.csv", "GET /merchants.csv",
 		"GET /month.csv", "GET /month.xlsx", "GET /month/print", "GET /comparison/{number}/sheet.csv",
 		"GET /rules.csv", "GET /rules/compare.csv", "GET /rules/trials/{number}/sheet.csv", "GET /rules/hits/{number}/sheet.csv",
-		"GET /terminate/{number}/row.csv", "GET /proposals/{id}/row.csv",
+		"GET /terminate/{number}/row.csv", "GET /proposals/{id}/row.csv", "GET /proposals.csv", "GET /own-rules.csv",
+		"GET /escrows.csv", "GET /escrows/{id}/orders.csv", "GET /private-lists.csv", "GET /uploads.csv", "GET /alerts/{listing}/payments.csv",
 	},
 	{Role: team.Officer, Act: web.ActRead}: { // forms
 		"GET /report", "GET /inspections", "GET /undo", "GET /listings/{id}/extend", "GET /listings/{id}/edit", "GET /listings/{id}/lift",
@@ -66,7 +67,7 @@ var deskPages = map[web.Access][]string{
 	{Role: team.Officer, Act: "decide"}:       {"POST /proposals/{id}/withdraw"},
 	{Role: team.Approver, Act: "decide"}:      {"POST /proposals/{id}/release", "POST /proposals/{id}/reject"},
 	{Role: team.Approver, Act: web.ActSearch}: {"POST /proposals/{id}/identifier", "GET /trail", "POST /trail"},
-	{Role: team.Approver, Act: web.ActExport}: {"GET /proposals/{id}/file"},
+	{Role: team.Approver, Act: web.ActExport}: {"GET /proposals/{id}/file", "GET /trail.csv"},
 
 	// Closed: the pages of the hub and the auditor, a name that is typed, and what writes the profile.
 	{}: {

@@ -37,10 +37,10 @@ type fakeEscrowData struct {
 }
 
 func (*fakeEscrowData) Escrows(_ context.Context, id string) ([]*apiv1.Escrow, error) {
-	if id != escrowID {
+	if id != escrowID && id != "" {
 		return nil, nil
 	}
-	return []*apiv1.Escrow{{Id: id, State: "running", Code: 9, Clause: "<b>9.2</b>", StartedAtMs: 1, DecideByMs: time.Now().UnixMilli(), Orders: 1, KeptOrders: 1,
+	return []*apiv1.Escrow{{Id: escrowID, State: "running", Code: 9, Clause: "<b>9.2</b>", StartedAtMs: 1, DecideByMs: time.Now().UnixMilli(), Orders: 1, KeptOrders: 1,
 		Sums: []*apiv1.EscrowSum{{Currency: "CNY", TakenIn: 360000, Open: 300000, Refunded: 60000}}}}, nil
 }
 

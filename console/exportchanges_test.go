@@ -24,6 +24,7 @@ func (c *Console) RefuseForms(refuse func(pattern string) error, isNodeDown bool
 		for pattern, change := range area.Changes {
 			apply := change.Apply
 			change.Preview = nil
+			change.Plan = func(*web.Page) (*web.Plan, error) { return nil, nil } // a desk makes no proposal
 			change.Apply = func(pc *web.Page) error {
 				if err := refuse(pattern); len(pc.PostForm) > 0 || len(pc.File.Content) > 0 {
 					return err

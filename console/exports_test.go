@@ -34,20 +34,18 @@ type export struct {
 	rows string
 	// total is the sum of the file's column "Amount", and of the amounts in the page's rows.
 	total float64
+	// hasParts is set for a file of several tables. It has no key, and the page must have each of its numbers.
+	hasParts bool
 }
 
 // documents are the downloads that are not compared with a page.
 var documents = []string{
 	"terminate/{number}/row.csv", "proposals/{id}/row.csv", // a case, for importing it again
-	"month.csv", "month.xlsx", // the monthly report
-	"verify.csv", "today.csv", "comparison/{number}/sheet.csv", // several parts of a page in one file
+	"month.xlsx", // month.csv as a workbook
 }
 
-// tablesWithoutExport are the templates that have a table, but no link to a file.
-var tablesWithoutExport = []string{
-	"complaints/complaintspassed", "holds/escrow", "holds/escrows", "listings/inspections", "listings/privatelists", "listings/uploads",
-	"payments/alert", "payments/decision", "proposals/proposals", "rulesets/own", "trailpage/trail",
-}
+// tablesWithoutExport explain one submission or decision, and list no records.
+var tablesWithoutExport = []string{"complaints/complaintspassed", "listings/inspections", "payments/decision"}
 
 func TestEachTableHasAnExport(t *testing.T) {
 	files, err := filepath.Glob("internal/*/templates/*.html")
@@ -93,7 +91,7 @@ var (
 
 // shownRows returns the text of the rows on all pages of the table.
 func (e export) shownRows(page string) (rows []string) {
-	pattern := regexp.MustCompile(cmp.Or(e.rows, `(?s)<tr[^>]*><td.*?</tr>`))
+	pattern := regexp.MustCompile(cmp.Or(e.rows, `(?s)<tr[^>]*>\s*<td.*?</tr>`))
 	for {
 		for _, row := range pattern.FindAllString(page, -1) {
 			rows = append(rows, html.UnescapeString(markup.ReplaceAllString(row, " ")))
@@ -108,15 +106,23 @@ func (e export) shownRows(page string) (rows []string) {
 
 func (e export) compare(t *testing.T) {
 	var page, link string
-	linkPattern := regexp.MustCompile(regexp.MustCompile(`\\{\w+\\}`).ReplaceAllString(regexp.QuoteMeta(e.route), `\w+`) + `[^"]*`)
+	linkPattern := regexp.MustCompile(regexp.MustCompile(`\\{\w+\\}`).ReplaceAllString(regexp.QuoteMeta(e.route), `[\w.]+`) + `[^"]*`)
 	await.Condition(t, "the page links to its export", func() bool {
 		page = e.web.get(200, e.page)
 		link = html.UnescapeString(linkPattern.FindString(page))
 		return link != ""
 	})
-	file, err := csv.NewReader(strings.NewReader(strings.TrimPrefix(e.web.get(200, link), "\ufeff"))).ReadAll()
+	reader := csv.NewReader(strings.NewReader(strings.TrimPrefix(e.web.get(200, link), "\ufeff")))
+	if e.hasParts {
+		reader.FieldsPerRecord = -1
+	}
+	file, err := reader.ReadAll()
 	if err != nil {
 		t.Fatal(err)
+	}
+	if e.hasParts {
+		wantNumbers(t, page, file)
+		return
 	}
 	titles, lines, rows := file[0], file[1:], e.shownRows(page)
 	if e.total != 0 {
@@ -152,8 +158,30 @@ func (e export) compare(t *testing.T) {
 	}
 }
 
+func wantNumbers(t *testing.T, page string, file [][]string) {
+	var shown []float64
+	for _, number := range regexp.MustCompile(`\d[\d,]*(\.\d+)?`).FindAllString(markup.ReplaceAllString(page, " "), -1) {
+		shown = append(shown, parseAmount(number))
+	}
+	found := 0
+	for _, line := range file {
+		for _, cell := range line {
+			switch number := parseAmount(cell); {
+			case number == 0:
+			case slices.Contains(shown, number):
+				found++
+			default:
+				t.Errorf("the page lacks %s of %q", cell, line)
+			}
+		}
+	}
+	if found == 0 {
+		t.Errorf("the file has no numbers: %q", file)
+	}
+}
+
 func parseAmount(text string) float64 {
-	amount, _ := strconv.ParseFloat(strings.ReplaceAll(text, ",", ""), 64) // an empty cell is zero
+	amount, _ := strconv.ParseFloat(strings.ReplaceAll(text, ",", ""), 64) // a text is zero
 	return amount
 }
 
@@ -164,6 +192,12 @@ func (web *webClient) postAndFollow(page string, form url.Values) string {
 	web.readBody(http.StatusOK, response, err)
 	return strings.TrimPrefix(response.Request.URL.String(), web.baseURL)
 }
+
+const ownShadowRule = `name: ours
+on_error: {pre: step_up, in: step_up, post: observe}
+rules:
+  - {id: own-large, phase: [pre, in], when: "payment.amount > 100", advice: step_up, mode: shadow, reason: {en: Large., zh: 大额。}}
+`
 
 // exportsOfRealNodes has 60 payments of 300 yuan to one merchant, which two institutions then report. One payment is
 // checked twice, and charged back.
@@ -199,7 +233,21 @@ func exportsOfRealNodes(t *testing.T) []export {
 	auditor := openConsole(t, s.Client("auditor"), "")
 	rejects := web.find(web.postReport(200, "bad.txt", "13800138001\nx\ny\n", "kind", "phone"), `report/\d+`)
 	entry := auditor.find(auditor.get(200, "ledger?kind=listings"), `ledger/\d+`)
+	upload := html.UnescapeString(web.find(web.waitForText("listings?view=uploads", "open="), `listings\?open=[^"]*`))
+	alert := web.find(web.get(200, "alerts?by=money"), `alerts/[\d.]+`)
+	web.postFile(200, "own-rules", "", nil, "do", "propose", "source", ownShadowRule, "after", textBetween(t, web.get(200, "own-rules"), `name="after" value="`, `"`))
+	approver := s.openDesk(t)
+	verifier := openConsole(t, s.Client("auditor"), "")
+	verifier.finished(verifier.post(200, "verify"))
 	return []export{
+		{route: "uploads.csv", web: web, page: "listings?view=uploads", key: "What"},
+		{route: "uploads.csv", web: web, page: upload, key: "Listing"},
+		{route: "alerts/{listing}/payments.csv", web: web, page: alert, key: "Transaction id", total: 60 * 300},
+		{route: "own-rules.csv", web: web, page: "own-rules", key: "Rule"},
+		{route: "proposals.csv", web: approver.webClient, page: "proposals", key: "Change"},
+		{route: "trail.csv", web: approver.webClient, page: "trail?who=person/olga", key: "Action"},
+		{route: "today.csv", web: hub, page: "today", hasParts: true},
+		{route: "verify.csv", web: verifier, page: "verify", hasParts: true},
 		{route: "decisions.csv", web: web, page: "decisions?all=yes", key: "Transaction id", total: 63 * 300},
 		{route: "decisions.csv", web: web, page: "decisions?transaction=T-00", key: "Transaction id", total: 600},
 		{route: "decisions.csv", web: web, page: payments, key: "Transaction id", total: 60 * 300},
@@ -229,6 +277,8 @@ func exportsOfFakeNodes(t *testing.T) []export {
 		node, _ := hostileHubNode(t)
 		complaints := hostileComplaintNode(t)
 		node.fakeRiskData, node.profile.SealingKeys = complaints.fakeRiskData, complaints.profile.SealingKeys
+		node.days = hostileDays(t, complaints.sealingKeys["1"])
+		node.ownLists = []*apiv1.OwnList{{Id: "here-1", Source: "few: phone", Entries: 1}, {Id: "here-2", Source: "many: card", Entries: 9}}
 		return openConsole(t, withRole(t, addHostilePartners(node), role), "")
 	}
 	member, hub := open("member"), open("hub")
@@ -238,9 +288,14 @@ func exportsOfFakeNodes(t *testing.T) []export {
 	return []export{
 		{route: "holds.csv", web: member, page: "holds?state=all", key: "Order"},
 		{route: "holds/partners.csv", web: member, page: "holds/partners", key: "Partner", rows: `(?s)<tr><td class="breaks">.*?</tr>`},
+		{route: "escrows.csv", web: member, page: "escrows", key: "Risk type"},
+		{route: "escrows/{id}/orders.csv", web: member, page: "escrows/" + escrowID, key: "Order", total: 3600},
+		{route: "private-lists.csv", web: member, page: "private-lists", key: "List"},
+		{route: "comparison/{number}/sheet.csv", web: member, page: member.postAndFollow("comparison", nil), hasParts: true},
 		{route: "warnings.csv", web: member, page: "warnings", key: "Partner"},
 		{route: "complaints.csv", web: hub, page: "complaints?view=all", key: "Listing"},
 		{route: "rules/trials/{number}/sheet.csv", web: hub, page: hub.postAndFollow("rules/trials", url.Values{"version": {"1"}}), key: "Which payments", rows: `(?s)<tr><td>[^<]*<br>.*?</tr>`},
+		{route: "month.csv", web: hub, page: "month", hasParts: true},
 		{route: "drafts.csv", web: hub, page: "drafts", key: "Comment"},
 		{route: "permits.csv", web: acquirer, page: "permits", key: "Acquirer"},
 		{route: "permits.csv", web: acquirer, page: "permits?all=yes", key: "Acquirer"},

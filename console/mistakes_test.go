@@ -29,13 +29,6 @@ var formsWithoutInput = []string{
 	"POST /proposals/{id}/release", "POST /proposals/{id}/withdraw",
 }
 
-// formsOfOtherPages appear only at a desk, or with records that the fake node lacks.
-var formsOfOtherPages = []string{
-	"POST /inbox/{id}", "POST /inbox/{id}/note", "POST /proposals/{id}/identifier", "POST /proposals/{id}/reject", "POST /trail",
-	"POST /complaints/key", "POST /complaints/share/{id}", "POST /complaints/{id}", "POST /decisions/{id}/release",
-	"POST /institutions/{reporter}/report",
-}
-
 // acceptForms gives a fake node the responses that changes need.
 func acceptForms(node *fakeNode) {
 	node.subject = &apiv1.Subject{Kind: "phone", Tokens: []*apiv1.AskedToken{{Epoch: 3, Token: bytes.Repeat([]byte{0xab}, 16)}}}
@@ -47,40 +40,96 @@ func acceptForms(node *fakeNode) {
 // for its own handler, with a refusal of its first field, and with that refusal while its page cannot be rendered.
 func TestEachFormKeepsItsInputAfterAMistake(t *testing.T) {
 	untested := console.NewAtDesk(t.Context(), nil, nil).ChangePatterns()
-	for _, role := range []string{"member", "hub", "auditor"} {
-		for _, language := range []string{"en", "zh-CN"} {
-			t.Run(role+" "+language, func(t *testing.T) {
-				c, draft := startHostileConsole(t, role, acceptForms)
-				c.SetUserName("Li") // or the first form that asks for it would take it
-				web := openLink(t, c, "")
-				forms := web.collectForms(slices.Concat(c.Pages(), slices.Sorted(maps.Values(pageAddresses(t, c, draft)))))
-				web.get(200, "search?lang="+language)
-				var field string
-				refuse := func(pattern string) error {
-					untested = slices.DeleteFunc(untested, func(other string) bool { return other == pattern })
-					return &client.RefusedError{Receipt: &apiv1.Receipt{Result: "bad_field", Field: field, Text: "is wrong", TextZh: "有误"}}
-				}
-				for _, isNodeDown := range []bool{false, true} {
-					c.RefuseForms(refuse, isNodeDown)
-					for _, form := range forms {
-						if form.method == http.MethodPost {
-							field = form.fields[0]
-							form.wantKept(t, web, language, field)
-						}
-					}
-				}
-				c.RestoreForms()
+	walk := func(name string, c *console.Console, user *webClient, forms []filledForm) {
+		var field string
+		refuse := func(pattern string) error {
+			untested = slices.DeleteFunc(untested, func(other string) bool { return other == pattern })
+			return &client.RefusedError{Receipt: &apiv1.Receipt{Result: "bad_field", Field: field, Text: "is wrong", TextZh: "有误"}}
+		}
+		inEachLanguage := func(submit func(t *testing.T, web *webClient, language string)) {
+			for _, language := range []string{"en", "zh-CN"} {
+				t.Run(name+" "+language, func(t *testing.T) {
+					web := *user
+					web.t = t
+					web.get(200, "search?lang="+language)
+					submit(t, &web, language)
+				})
+			}
+		}
+		for _, isNodeDown := range []bool{false, true} {
+			c.RefuseForms(refuse, isNodeDown)
+			inEachLanguage(func(t *testing.T, web *webClient, language string) {
 				for _, form := range forms {
-					form.wantKept(t, web, language, "")
+					if form.method == http.MethodPost {
+						field = form.fields[0]
+						form.wantKept(t, web, language, field)
+					}
 				}
 			})
 		}
+		c.RestoreForms()
+		inEachLanguage(func(t *testing.T, web *webClient, language string) {
+			for _, form := range forms {
+				if language == "en" || !strings.HasPrefix(form.action, "proposals/") { // any reason rejects a proposal
+					form.wantKept(t, web, language, "")
+				}
+			}
+		})
+	}
+	for _, role := range []string{"member", "hub", "auditor"} {
+		c, draft := startHostileConsole(t, role, acceptForms)
+		c.SetUserName("Li") // or the first form that asks for it would take it
+		web := openLink(t, c, "")
+		walk(role, c, web, web.collectForms(slices.Concat(c.Pages(), slices.Sorted(maps.Values(pageAddresses(t, c, draft))))))
+	}
+	for name, open := range map[string]func(*testing.T) (*console.Console, *webClient, []filledForm){
+		"desk": formsOfADesk, "complaint": formsOfTheHubsComplaint, "newcomer": formsOfNewcomers,
+	} {
+		c, web, forms := open(t)
+		walk(name, c, web, forms)
 	}
 	for _, pattern := range untested {
-		if !slices.Contains(formsWithoutInput, pattern) && !slices.Contains(formsOfOtherPages, pattern) {
+		if !slices.Contains(formsWithoutInput, pattern) {
 			t.Errorf("no page of this test has the form %s; add its page to pageAddresses", pattern)
 		}
 	}
+}
+
+func formsOfADesk(t *testing.T) (*console.Console, *webClient, []filledForm) {
+	s := newOffices(t)
+	s.pay("T-1", badMerchant, "allow")
+	s.Report("member-2", badMerchant)
+	stopped := s.pay("T-2", badMerchant, "step_up")
+	approver := s.openDesk(t)
+	task := approver.find(approver.waitForText("inbox?all=no", "Look-back"), `inbox/[^"?]+`)
+	proposal := approver.find(approver.get(200, "proposals"), `proposals/\w+`)
+	return approver.console, approver.webClient, approver.formsOfPages(task, "trail", proposal, stopped+"/release")
+}
+
+// formsOfTheHubsComplaint has a hub without a sealing key, and a decision that an auditor must countersign.
+func formsOfTheHubsComplaint(t *testing.T) (*console.Console, *webClient, []filledForm) {
+	node, _ := nodeWithHubComplaint(t)
+	statement, _, err := client.Seal(client.ComplaintContent{Text: "Not me."}, node.sealingKeys, node.institutions[1].Reporter)
+	if err != nil {
+		t.Fatal(err)
+	}
+	complaint := node.complaints[0]
+	complaint.Steps = []*apiv1.ComplaintStep{{Words: statement.Data}}
+	c := startConsole(t, node)
+	web := openLink(t, c, "")
+	forms := web.formsOfPages("complaints/" + complaint.Id)
+	confirmation := web.postWithDocument(200, "complaints/papers", "", "", "do", "answer", "id", complaint.Id, "act", "uphold")
+	return c, web, append(forms, web.formsOfResponse(confirmation)...)
+}
+
+// formsOfNewcomers has an institution in the sandbox, and a user who has not yet given a name.
+func formsOfNewcomers(t *testing.T) (*console.Console, *webClient, []filledForm) {
+	c := startLargeNetworkConsole(t, "hub", func(node *fakeNode) {
+		node.inbox = []*apiv1.InboxEntry{{Id: "e-1", What: "payments_passed", State: "new"}}
+	})
+	web := openLink(t, c, "")
+	forms := web.formsOfPages("institutions/" + bankReporterID(4).String())
+	return c, web, append(forms, web.formsOfResponse(web.post(200, "inbox/e-1", "state", "taken"))...)
 }
 
 // filledForm is a form in which every field was changed.
@@ -155,7 +204,7 @@ var sampleValue = regexp.MustCompile(`=[^&]*\d[^&]*|\d+`)
 
 // collectForms returns the forms with input on some pages, and on all that they link to.
 func (web *webClient) collectForms(pages []string) (forms []filledForm) {
-	root := web.baseURL[strings.LastIndexByte(strings.TrimSuffix(web.baseURL, "/"), '/'):]
+	root := web.root()
 	seen := map[string]bool{}
 	isNew := func(key string) bool {
 		key = sampleValue.ReplaceAllString(key, "")
@@ -173,10 +222,51 @@ func (web *webClient) collectForms(pages []string) (forms []filledForm) {
 				pages = append(pages, page)
 			}
 		}
-		for _, element := range elements(main, "form") {
-			form := fillForm(main, element)
-			form.page, form.action = pages[i], strings.TrimPrefix(attribute(element, "action"), root)
-			if len(form.fields) > 0 && isNew(fmt.Sprint(form.method, form.action, form.fields)) {
+		for _, form := range web.fillForms(main) {
+			if form.page = pages[i]; isNew(fmt.Sprint(form.method, form.action, form.fields)) {
+				forms = append(forms, form)
+			}
+		}
+	}
+	return forms
+}
+
+func (web *webClient) root() string {
+	return web.baseURL[strings.LastIndexByte(strings.TrimSuffix(web.baseURL, "/"), '/'):]
+}
+
+// formsOfPages is like collectForms, but follows no links.
+func (web *webClient) formsOfPages(pages ...string) (forms []filledForm) {
+	for _, page := range pages {
+		_, main := web.open(http.MethodGet, page, "", nil)
+		for _, form := range web.fillForms(main) {
+			form.page = page
+			forms = append(forms, form)
+		}
+	}
+	return forms
+}
+
+// formsOfResponse returns the forms of a page that only another form leads to.
+func (web *webClient) formsOfResponse(page string) []filledForm {
+	document, err := html.Parse(strings.NewReader(page))
+	if err != nil {
+		web.t.Fatal(err)
+	}
+	return web.fillForms(elements(document, "main")[0])[:1]
+}
+
+// fillForms returns the forms with input, once for each address that their buttons send them to.
+func (web *webClient) fillForms(main *html.Node) (forms []filledForm) {
+	for _, element := range elements(main, "form") {
+		form, actions := fillForm(main, element), []string{attribute(element, "action")}
+		for _, control := range controlsOf(main, element) {
+			if action := attribute(control, "formaction"); action != "" {
+				actions = append(actions, action)
+			}
+		}
+		for _, action := range actions {
+			if form.action = strings.TrimPrefix(action, web.root()); len(form.fields) > 0 {
 				forms = append(forms, form)
 			}
 		}
@@ -224,7 +314,9 @@ func fillForm(document, element *html.Node) filledForm {
 }
 
 func (form filledForm) submit(web *webClient) (status int, main *html.Node) {
-	web.open(http.MethodGet, form.page, "", nil)
+	if form.page != "" {
+		web.open(http.MethodGet, form.page, "", nil)
+	}
 	if form.method == http.MethodGet {
 		path, _, _ := strings.Cut(form.action, "?")
 		return web.open(form.method, path+"?"+form.values.Encode(), "", nil)

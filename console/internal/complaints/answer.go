@@ -119,7 +119,7 @@ func (h *Handlers) confirmAnswer(pc *web.Page, formErr error) error {
 		page.HiddenFields = append(page.HiddenFields, web.Field{Name: "kept", Value: p.JSON})
 	}
 	page.NeedsAuditor = a.plan.NeedsAuditor
-	if page.NeedsAuditor && len(form["cosigner"]) == 0 {
+	if page.NeedsAuditor {
 		if page.AuditorKeys, err = h.auditorKeys(pc); err != nil {
 			return err
 		}

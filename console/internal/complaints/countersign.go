@@ -48,7 +48,6 @@ func (h *Handlers) withAuditor(pc *web.Page, author *client.Author) (*client.Aut
 		keys = slices.DeleteFunc(keys, func(s risk.Signer) bool { return s.Key.String() != chosenKey })
 	}
 	if len(keys) != 1 {
-		pc.PostForm.Del("cosigner")
 		return nil, web.Errorf("cosigner: select the auditor who will sign; if there is none, the hub must onboard one first")
 	}
 	return author.DraftingWith(keys...), nil

@@ -49,14 +49,29 @@ func (h *Handlers) escrowFromURL(pc *web.Page) (*apiv1.Escrow, error) {
 	return list[0], nil
 }
 
-func (h *Handlers) escrowPage(pc *web.Page) error { return h.showEscrow(pc, nil) }
-
-func (h *Handlers) showEscrow(pc *web.Page, formErr error) error {
+func (h *Handlers) escrowWithOrders(pc *web.Page) (*apiv1.Escrow, []*apiv1.EscrowOrder, error) {
 	record, err := h.escrowFromURL(pc)
+	if err != nil {
+		return nil, nil, err
+	}
+	orders, err := h.Node.EscrowOrders(pc.Context(), &apiv1.ListEscrowOrdersRequest{Id: record.Id})
+	slices.SortFunc(orders, func(a, b *apiv1.EscrowOrder) int { return strings.Compare(a.Order, b.Order) })
+	return record, orders, err
+}
+
+func (h *Handlers) escrowOrdersCSV(pc *web.Page) error {
+	_, orders, err := h.escrowWithOrders(pc)
 	if err != nil {
 		return err
 	}
-	orders, err := h.Node.EscrowOrders(pc.Context(), &apiv1.ListEscrowOrdersRequest{Id: record.Id})
+	return pc.SendSheet("escrow-orders", fields.EscrowOrder.Sheet(orders, pc.Format,
+		"order", "paid_by", "currency", "amount", "open", "paid_out", "refunded", "returned", "state", "reason", "hold"))
+}
+
+func (h *Handlers) escrowPage(pc *web.Page) error { return h.showEscrow(pc, nil) }
+
+func (h *Handlers) showEscrow(pc *web.Page, formErr error) error {
+	record, orders, err := h.escrowWithOrders(pc)
 	if err != nil {
 		return err
 	}
@@ -82,7 +97,6 @@ func (h *Handlers) showEscrow(pc *web.Page, formErr error) error {
 		}
 	}
 	path := "escrows/" + record.Id
-	slices.SortFunc(orders, func(a, b *apiv1.EscrowOrder) int { return strings.Compare(a.Order, b.Order) })
 	table := web.NewTable(pc, path, orders)
 	if err := table.SelectPage(escrowOrdersPerPage); err != nil {
 		return err

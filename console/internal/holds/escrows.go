@@ -54,6 +54,32 @@ func (h *Handlers) showEscrows(pc *web.Page, formErr error) error {
 	return pc.Render(web.StatusOf(formErr), "escrows.html", "Escrows", "escrows", page)
 }
 
+// escrowsCSV has a line for each currency of an escrow, so that the amounts can be added up.
+func (h *Handlers) escrowsCSV(pc *web.Page) error {
+	records, err := h.Node.Escrows(pc.Context(), "")
+	if err != nil {
+		return err
+	}
+	var escrows []*apiv1.Escrow
+	var sums []*apiv1.EscrowSum
+	for _, record := range records {
+		for _, sum := range record.Sums {
+			escrows, sums = append(escrows, record), append(sums, sum)
+		}
+		if len(record.Sums) == 0 {
+			escrows, sums = append(escrows, record), append(sums, &apiv1.EscrowSum{})
+		}
+	}
+	sheet := fields.Escrow.Sheet(escrows, pc.Format, "id", "state", "code", "started_at", "decide_by")
+	for i, amounts := range fields.EscrowSum.Sheet(sums, pc.Format, "currency", "open", "taken_in", "paid_out", "refunded", "returned") {
+		sheet[i] = append(sheet[i], amounts...)
+	}
+	pc.AddMerchantCells(sheet, func(row int) *apiv1.Subject {
+		return &apiv1.Subject{Kind: risk.KindMerchant.String(), Tokens: []*apiv1.AskedToken{escrows[row].Token}}
+	})
+	return pc.SendSheet("escrows", sheet)
+}
+
 func (h *Handlers) planEscrowStart(pc *web.Page) (plan *web.Plan, err error) {
 	plan = &web.Plan{Notes: []string{"clause"}}
 	if plan.Subject, err = pc.TypedSubject(risk.KindMerchant.String(), pc.SubmittedSubject().Value); err != nil {

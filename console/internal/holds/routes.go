@@ -41,7 +41,10 @@ func (h *Handlers) Area() web.Area {
 			"GET /warnings/{id}": h.warningPage,
 
 			"GET /escrows":      h.escrowsPage,
+			"GET /escrows.csv":  h.escrowsCSV,
 			"GET /escrows/{id}": h.escrowPage,
+
+			"GET /escrows/{id}/orders.csv": h.escrowOrdersCSV,
 
 			"GET /holds/partners":     h.partnersPage,
 			"GET /holds/partners.csv": h.partnersCSV,

@@ -87,7 +87,11 @@ func resultOptions(l web.Locale) []web.Option {
 }
 
 func (h *Handlers) showInboxError(pc *web.Page, err error) error {
-	return h.Show(pc, web.StatusOf(err), &View{Error: pc.ExplainError(err)})
+	page := &View{Error: pc.ExplainError(err)}
+	if pc.PostForm.Get("by") != "" && h.resolveUserName("") == "" {
+		page.EntryToClaim, page.ClaimForm = pc.PathValue("id"), pc.PostForm
+	}
+	return h.Show(pc, web.StatusOf(err), page)
 }
 
 // Show fills in the rest of page and renders it.

@@ -53,6 +53,7 @@ func (h *Handlers) Area() web.Area {
 
 			"GET /listings":     h.listingsPage,
 			"GET /listings.csv": h.listingsCSV,
+			"GET /uploads.csv":  h.uploadsCSV,
 
 			"GET /found/{number}":              h.searchResultPage,
 			"GET /found/{number}/listings.csv": h.searchResultCSV,
@@ -62,7 +63,8 @@ func (h *Handlers) Area() web.Area {
 			"GET /listings/{id}/edit":   h.editPage,
 			"GET /listings/{id}/lift":   h.withdrawPage,
 
-			"GET /private-lists": h.privateListsPage,
+			"GET /private-lists":     h.privateListsPage,
+			"GET /private-lists.csv": h.privateListsCSV,
 
 			"GET /exceptions":        h.exceptionsPage,
 			"GET /exceptions.csv":    h.exceptionsCSV,

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/console/internal/ledgercount"
@@ -37,7 +38,7 @@ type uploadRow struct {
 	URL, UndoURL   string
 }
 
-func (h *Handlers) readUploads(pc *web.Page, reporter string) (uploads []*ledgercount.Upload, isLoading bool, err error) {
+func (h *Handlers) readUploads(pc *web.Page, reporter string, wait time.Duration) (uploads []*ledgercount.Upload, isLoading bool, err error) {
 	id, err := risk.ParseID(reporter)
 	if err != nil {
 		return nil, false, err
@@ -46,7 +47,7 @@ func (h *Handlers) readUploads(pc *web.Page, reporter string) (uploads []*ledger
 	counter := stored.(*ledgercount.Counter)
 	since := web.StartOfDay(pc.Now()).AddDate(0, 0, -uploadDays).UnixMilli()
 	counter.StartReading(h.Tasks.Context, h.Tasks.Running.Go, since, h.OpenLedgerReader)
-	state := counter.WaitForCounts(since, web.BriefWait)
+	state := counter.WaitForCounts(since, wait)
 	return state.Uploads(), !state.ReachedOldest || !state.ReachedNewest, state.Err
 }
 
@@ -54,7 +55,7 @@ func (h *Handlers) readUploads(pc *web.Page, reporter string) (uploads []*ledger
 // no upload to show.
 func (h *Handlers) showUploads(pc *web.Page, request *apiv1.FindListingsRequest) (isShown bool, err error) {
 	query := pc.URL.Query()
-	uploads, isLoading, err := h.readUploads(pc, request.Reporter)
+	uploads, isLoading, err := h.readUploads(pc, request.Reporter, web.BriefWait)
 	if !query.Has("view") && (err != nil || len(uploads) == 0 && !isLoading) {
 		return false, nil
 	}
@@ -66,9 +67,8 @@ func (h *Handlers) showUploads(pc *web.Page, request *apiv1.FindListingsRequest)
 	otherName := h.otherReporterName(pc, request)
 	page := &uploadsPage{Views: listingViews(pc, uploadsView), IsLoading: isLoading, IsOwn: otherName == ""}
 	toRow := func(u *ledgercount.Upload) uploadRow { return newUploadRow(pc, u, isLoading) }
-	isOpen := func(u *ledgercount.Upload) bool { return strconv.FormatUint(u.From, 10) == query.Get("open") }
-	if index := slices.IndexFunc(uploads, isOpen); index >= 0 {
-		page.Open = new(toRow(uploads[index]))
+	if open := openUpload(pc, uploads); open != nil {
+		page.Open = new(toRow(open))
 		err = h.addListingsOfUpload(pc, page)
 	} else {
 		table := web.NewTable(pc, "listings", uploads)
@@ -78,7 +78,47 @@ func (h *Handlers) showUploads(pc *web.Page, request *apiv1.FindListingsRequest)
 	if err != nil {
 		return true, err
 	}
+	page.ExportURL = web.URL("uploads.csv", web.NormalizeQuery(url.Values{"reporter": query["reporter"], "open": query["open"]}))
 	return true, pc.Render(http.StatusOK, "uploads.html", listingsTitle(pc, otherName), web.URL("listings", query), page)
+}
+
+// openUpload returns the upload that the URL selects, or nil.
+func openUpload(pc *web.Page, uploads []*ledgercount.Upload) *ledgercount.Upload {
+	for _, u := range uploads {
+		if strconv.FormatUint(u.From, 10) == pc.URL.Query().Get("open") {
+			return u
+		}
+	}
+	return nil
+}
+
+func (h *Handlers) uploadsCSV(pc *web.Page) error {
+	request, _, err := h.listingFilter(pc)
+	if err != nil {
+		return err
+	}
+	uploads, isLoading, err := h.readUploads(pc, request.Reporter, maxExportTime)
+	if err != nil {
+		return err
+	}
+	if open := openUpload(pc, uploads); open != nil {
+		ids := listedBy(open)
+		listings, err := h.readListings(pc, ids[:min(len(ids), web.MaxCSVRows)], open.Kinds)
+		if err != nil {
+			return err
+		}
+		return h.sendListingsCSV(pc, web.CSVName("listings", isLoading || len(ids) > web.MaxCSVRows), listings)
+	}
+	table := web.MapRows(web.NewTable(pc, "uploads", uploads), func(u *ledgercount.Upload) uploadRow { return newUploadRow(pc, u, isLoading) })
+	table.AddColumn("Time", func(r uploadRow) string { return web.FormatTime(r.AtMs) })
+	table.AddColumn("What", func(r uploadRow) string { return r.Title })
+	table.AddColumn("Kind", func(r uploadRow) string { return r.Content })
+	table.AddColumn("Newly listed", func(r uploadRow) string { return web.NumberCell(r.Added) })
+	table.AddColumn("Changed or extended", func(r uploadRow) string { return web.NumberCell(r.Revised) })
+	table.AddColumn("Lifted", func(r uploadRow) string { return web.NumberCell(r.Lifted) })
+	table.AddColumn("{upload}Undone", func(r uploadRow) string { return web.NumberCell(r.Undone) })
+	table.AddColumn("{upload}Suspended", func(r uploadRow) string { return web.NumberCell(r.Suspended) })
+	return table.SendCSV(web.CSVName("uploads", isLoading))
 }
 
 // newUploadRow has no links while the ledger is being read, because the upload may begin earlier.
@@ -110,42 +150,54 @@ func newUploadRow(pc *web.Page, u *ledgercount.Upload, isLoading bool) uploadRow
 	return row
 }
 
-func (h *Handlers) addListingsOfUpload(pc *web.Page, page *uploadsPage) error {
-	ids := make([]risk.ListingID, 0, page.Open.Added)
-	for _, command := range page.Open.Commands {
+func listedBy(upload *ledgercount.Upload) []risk.ListingID {
+	ids := make([]risk.ListingID, 0, upload.Added)
+	for _, command := range upload.Commands {
 		for _, item := range command.Listed {
 			ids = append(ids, risk.ListingID{Leaf: command.Leaf, Item: item})
 		}
 	}
-	if page.Open.IsSingles {
+	if upload.IsSingles {
 		slices.Reverse(ids)
 	}
-	table := web.NewTable(pc, "listings", ids)
+	return ids
+}
+
+func (h *Handlers) addListingsOfUpload(pc *web.Page, page *uploadsPage) error {
+	table := web.NewTable(pc, "listings", listedBy(page.Open.Upload))
 	if err := table.SelectPage(web.RowsPerPage); err != nil {
 		return err
 	}
 	page.Paging = table.Paging
+	listings, err := h.readListings(pc, table.Rows, page.Open.Kinds)
+	for _, listing := range listings {
+		page.Listings = append(page.Listings, h.NewListingRow(pc, listing, nil))
+	}
+	return err
+}
+
+func (h *Handlers) readListings(pc *web.Page, ids []risk.ListingID, kinds []risk.Kind) (listings []*apiv1.Listing, err error) {
 	log, err := h.OpenLedgerReader()
 	if err != nil {
-		return err
+		return nil, err
 	}
 	defer log.Close()
 	bodies := map[uint64][]risk.Body{}
-	for _, id := range table.Rows {
+	for _, id := range ids {
 		if bodies[id.Leaf] == nil {
 			if bodies[id.Leaf], err = log.Bodies(pc.Context(), id.Leaf); err != nil {
-				return err
+				return nil, err
 			}
 		}
-		listing, err := h.listingInBodies(pc, id, bodies[id.Leaf], page.Open.Kinds)
+		listing, err := h.listingInBodies(pc, id, bodies[id.Leaf], kinds)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		if listing != nil {
-			page.Listings = append(page.Listings, h.NewListingRow(pc, listing, nil))
+			listings = append(listings, listing)
 		}
 	}
-	return nil
+	return listings, nil
 }
 
 // listingInBodies returns nil once the listing's text is deleted.

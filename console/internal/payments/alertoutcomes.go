@@ -48,10 +48,34 @@ func (h *Handlers) addOutcomes(pc *web.Page, group *AlertGroup, rows []alertPaym
 	defer cancel()
 	decisions, _ := h.lastDecisions(ctx, group.Payments[:len(rows)])
 	for i, d := range decisions {
-		if d != nil {
-			rows[i].Outcome = cmp.Or(d.LastFinding(), d.Authorization()).GetResult()
-		}
+		rows[i].Outcome = latestResult(d)
 	}
+}
+
+func latestResult(d *apiv1.Decision) string {
+	if d == nil {
+		return ""
+	}
+	return cmp.Or(d.LastFinding(), d.Authorization()).GetResult()
+}
+
+func (h *Handlers) alertPaymentsCSV(pc *web.Page) error {
+	group, err := h.findAlertGroup(pc)
+	if err != nil {
+		return err
+	}
+	table := web.NewTable(pc, "alerts", group.Payments[:min(len(group.Payments), web.MaxCSVRows)])
+	decisions, err := h.lastDecisions(pc.Context(), table.Rows)
+	if err != nil {
+		return err
+	}
+	results := map[*apiv1.Alert]string{}
+	for i, d := range decisions {
+		results[table.Rows[i]] = latestResult(d)
+	}
+	addAlertPaymentColumns(&table, func(*apiv1.Alert) bool { return true })
+	table.AddColumn("Outcome", func(a *apiv1.Alert) string { return results[a] })
+	return table.SendCSV(web.CSVName("alert", len(group.Payments) > web.MaxCSVRows))
 }
 
 func (h *Handlers) confirmAlertResults(pc *web.Page) (*web.Confirmation, error) {

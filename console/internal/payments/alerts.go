@@ -291,10 +291,24 @@ func (h *Handlers) alertsCSV(pc *web.Page) error {
 		}
 		return pc.TermLabel(cmp.Or(a.Cause, a.What))
 	})
+	addAlertPaymentColumns(&table, isAtRisk)
+	table.AddColumn("Amount denied or held", func(a *apiv1.Alert) string {
+		if amount, _ := alertAmount(a); !isAtRisk(a) {
+			return amount
+		}
+		return ""
+	})
+	table.AddMerchantColumns(func(a *apiv1.Alert) *apiv1.Subject {
+		return &apiv1.Subject{Kind: a.Kind, Tokens: []*apiv1.AskedToken{a.Token}}
+	})
+	return table.SendCSV(web.CSVName("alerts", lostAlerts > 0))
+}
+
+func addAlertPaymentColumns(table *web.Table[*apiv1.Alert], hasAmount func(*apiv1.Alert) bool) {
 	table.AddColumn("Transaction id", func(a *apiv1.Alert) string { return a.TransactionId })
 	table.AddColumn("Checked", func(a *apiv1.Alert) string { return web.FormatTime(a.CheckedAtMs) })
 	table.AddColumn("Amount", func(a *apiv1.Alert) string {
-		if amount, _ := alertAmount(a); isAtRisk(a) {
+		if amount, _ := alertAmount(a); hasAmount(a) {
 			return amount
 		}
 		return ""
@@ -306,16 +320,6 @@ func (h *Handlers) alertsCSV(pc *web.Page) error {
 	table.AddColumn("Advice then", func(a *apiv1.Alert) string { return a.AdviceThen })
 	table.AddColumn("Advice now", func(a *apiv1.Alert) string { return a.AdviceNow })
 	table.AddColumn("Rules that stopped the payment", func(a *apiv1.Alert) string { return strings.Join(a.Rules, " ") })
-	table.AddColumn("Amount denied or held", func(a *apiv1.Alert) string {
-		if amount, _ := alertAmount(a); !isAtRisk(a) {
-			return amount
-		}
-		return ""
-	})
-	table.AddMerchantColumns(func(a *apiv1.Alert) *apiv1.Subject {
-		return &apiv1.Subject{Kind: a.Kind, Tokens: []*apiv1.AskedToken{a.Token}}
-	})
-	return table.SendCSV(web.CSVName("alerts", lostAlerts > 0))
 }
 
 // alertAmount returns the amount of an alert's payment in major units, or "" if it is unknown.

@@ -45,6 +45,8 @@ func (h *Handlers) Area() web.Area {
 			"GET /alerts":           h.alertsPage,
 			"GET /alerts.csv":       h.alertsCSV,
 			"GET /alerts/{listing}": h.alertPage,
+
+			"GET /alerts/{listing}/payments.csv": h.alertPaymentsCSV,
 		},
 		Changes: web.Changes{
 			"POST /ask":                       {Apply: h.checkPayment},

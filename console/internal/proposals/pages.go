@@ -52,7 +52,7 @@ func (h *Handlers) newRow(p team.Proposal) proposalRow {
 	}
 }
 
-func (h *Handlers) proposalsPage(pc *web.Page) error {
+func (h *Handlers) proposalTable(pc *web.Page) web.Table[proposalRow] {
 	var waiting, ended []proposalRow
 	for _, p := range h.Desk.Proposals.All() {
 		if p.IsWaiting() {
@@ -62,9 +62,25 @@ func (h *Handlers) proposalsPage(pc *web.Page) error {
 		}
 	}
 	slices.Reverse(waiting) // the oldest ends first
-	table := web.NewTable(pc, web.ProposalsPath, append(waiting, ended...))
+	return web.NewTable(pc, web.ProposalsPath, append(waiting, ended...))
+}
+
+func (h *Handlers) proposalsPage(pc *web.Page) error {
+	table := h.proposalTable(pc)
 	table.SelectFromOffset(web.RowsPerPage)
 	return pc.Render(http.StatusOK, "proposals.html", "Proposals", "", table)
+}
+
+// proposalsCSV leaves out the identifiers, which the desk keeps only in memory.
+func (h *Handlers) proposalsCSV(pc *web.Page) error {
+	table := h.proposalTable(pc)
+	table.AddColumn("Time", func(r proposalRow) string { return web.FormatTime(r.At.UnixMilli()) })
+	table.AddColumn("{proposal}Change", func(r proposalRow) string { return pc.Translate(r.Title) })
+	table.AddColumn("Proposed by", func(r proposalRow) string { return r.Proposer.Name })
+	table.AddColumn("State", func(r proposalRow) string { return pc.Translate(string(r.Shown.Badge)) })
+	table.AddColumn("Decided by", func(r proposalRow) string { return r.Decider.Name })
+	table.AddColumn("Id", func(r proposalRow) string { return r.ID })
+	return table.SendCSV("proposals")
 }
 
 // review is all that an approver sees of a change.

@@ -28,6 +28,7 @@ func (h *Handlers) Area() web.Area {
 		Templates: templates,
 		Routes: web.Routes{
 			"GET /proposals":           h.proposalsPage,
+			"GET /proposals.csv":       h.proposalsCSV,
 			"GET /proposals/{id}":      h.proposalPage,
 			"GET /proposals/{id}/file": h.sendFile,
 

@@ -33,6 +33,7 @@ type ruleList struct {
 	Filters      []web.FilterLink
 	Periods      []web.ViewLink
 	Path         string
+	ExportURL    string
 	Query        url.Values
 }
 
@@ -146,6 +147,28 @@ func (list *ruleList) filter(pc *web.Page) {
 			})
 		}
 	}
+}
+
+func (list *ruleList) sendCSV(pc *web.Page, name string) error {
+	table := web.NewTable(pc, name, list.Rules)
+	table.AddColumn("Rule", func(r ruleRow) string { return r.ID })
+	table.AddColumn("Advice", func(r ruleRow) string { return r.Advice.String() })
+	table.AddColumn("Phase", func(r ruleRow) string { return strings.Join(r.PhaseNames(), " ") })
+	table.AddColumn("Explanation", func(r ruleRow) string { return pc.Localize(r.ReasonEN, r.ReasonZH) })
+	table.AddColumn("Condition", func(r ruleRow) string { return r.When })
+	table.AddColumn("State", func(r ruleRow) string {
+		if r.OffUntil != 0 {
+			return "off"
+		}
+		return r.Mode.String()
+	})
+	table.AddColumn("Hits", func(r ruleRow) string {
+		if !list.HasHitCounts {
+			return ""
+		}
+		return web.NumberCell(r.Hits)
+	})
+	return table.SendCSV(name)
 }
 
 func linkWith(pc *web.Page, name, value string) string {

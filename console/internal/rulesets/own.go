@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/console/internal/web"
@@ -30,6 +31,29 @@ func (h *Handlers) ownRules(pc *web.Page, set string) (*apiv1.OwnRulesStatus, er
 	return h.Node.OwnRules(pc.Context(), set)
 }
 
+func (h *Handlers) listOwnRules(pc *web.Page, status *apiv1.OwnRulesStatus, wait time.Duration) ruleList {
+	list := ruleList{ExportURL: web.URL("own-rules.csv", pc.URL.Query())}
+	if program, err := rules.CompileOwn(status.Source); err == nil {
+		for _, r := range program.Rules() {
+			list.Rules = append(list.Rules, ruleRow{Rule: r, IsShadow: r.Mode == rules.Shadow})
+		}
+		if err := h.addOwnHits(pc, &list, status.InForce().Id, true, wait); err != nil {
+			list.HitNotes = []string{pc.ExplainError(err).Text}
+		}
+	}
+	list.filter(pc)
+	return list
+}
+
+func (h *Handlers) ownRulesCSV(pc *web.Page) error {
+	status, err := h.ownRules(pc, "")
+	if err != nil {
+		return err
+	}
+	list := h.listOwnRules(pc, status, web.RequestTimeout)
+	return list.sendCSV(pc, "own-rules")
+}
+
 func (h *Handlers) ownRulesPage(pc *web.Page) error { return h.showOwnRules(pc, nil) }
 
 func (h *Handlers) showOwnRules(pc *web.Page, formErr error) error {
@@ -45,16 +69,8 @@ func (h *Handlers) showOwnRules(pc *web.Page, formErr error) error {
 	submitted, _ := submittedSource(pc) // formErr reports a file that cannot be read
 	page.Source = cmp.Or(string(submitted), string(status.Source))
 	page.Error = pc.ExplainError(page.addProblems(pc, formErr))
-	if program, err := rules.CompileOwn(status.Source); err == nil {
-		for _, r := range program.Rules() {
-			page.Rules = append(page.Rules, ruleRow{Rule: r, IsShadow: r.Mode == rules.Shadow})
-		}
-		if err := h.addOwnHits(pc, &page.ruleList, status.InForce().Id, true, web.BriefWait); err != nil {
-			page.HitNotes = []string{pc.ExplainError(err).Text}
-		}
-		page.IsCounting = page.IsCounting && !page.IsEditing // a reload would lose the text
-	}
-	page.filter(pc)
+	page.ruleList = h.listOwnRules(pc, status, web.BriefWait)
+	page.IsCounting = page.IsCounting && !page.IsEditing                       // a reload would lose the text
 	if warnings := h.ownWarnings.Load(); warnings != nil && !page.IsCounting { // a counting page reloads itself
 		page.Notices = pc.WarningLines(*warnings)
 		h.ownWarnings.CompareAndSwap(warnings, nil)

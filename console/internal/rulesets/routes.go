@@ -42,6 +42,7 @@ func (h *Handlers) Area() web.Area {
 			"GET /rules/compare":                   h.comparePage,
 			"GET /rules/compare.csv":               h.compareCSV,
 			"GET /own-rules":                       h.ownRulesPage,
+			"GET /own-rules.csv":                   h.ownRulesCSV,
 			"GET /rules/new":                       h.newRulePage,
 			"GET /rules/edit":                      h.editPage,
 			"GET /rules/edit/{number}":             h.editResultPage,

@@ -38,7 +38,6 @@ type rulesView struct {
 	CanAddOwn      bool
 	Notices        []string
 	History        web.Table[historyRow]
-	ExportURL      string
 	CanCountHits   bool // the page offers the hub to count in its own payments
 	CanAskMembers  bool // the hub may ask the members for their hits
 	CanChangeRules bool // the hub may change the active rules
@@ -173,25 +172,7 @@ func (h *Handlers) rulesCSV(pc *web.Page) error {
 	if err != nil {
 		return err
 	}
-	table := web.NewTable(pc, "rules", page.Rules)
-	table.AddColumn("Rule", func(r ruleRow) string { return r.ID })
-	table.AddColumn("Advice", func(r ruleRow) string { return r.Advice.String() })
-	table.AddColumn("Phase", func(r ruleRow) string { return strings.Join(r.PhaseNames(), " ") })
-	table.AddColumn("Explanation", func(r ruleRow) string { return pc.Localize(r.ReasonEN, r.ReasonZH) })
-	table.AddColumn("Condition", func(r ruleRow) string { return r.When })
-	table.AddColumn("State", func(r ruleRow) string {
-		if r.OffUntil != 0 {
-			return "off"
-		}
-		return r.Mode.String()
-	})
-	table.AddColumn("Hits", func(r ruleRow) string {
-		if !page.HasHitCounts {
-			return ""
-		}
-		return web.NumberCell(r.Hits)
-	})
-	return table.SendCSV("rules-" + strconv.FormatUint(uint64(page.Version), 10))
+	return page.sendCSV(pc, "rules-"+strconv.FormatUint(uint64(page.Version), 10))
 }
 
 // addRefusalSummaries adds to each rule a summary of the outcomes of its refused payments.

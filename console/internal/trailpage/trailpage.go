@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/console/trail"
 )
@@ -24,7 +25,7 @@ type Handlers struct{ *web.Session }
 func (h Handlers) Area() web.Area {
 	return web.Area{
 		Templates: templates,
-		Routes:    web.Routes{"GET /trail": func(pc *web.Page) error { return h.show(pc, nil) }},
+		Routes:    web.Routes{"GET /trail": func(pc *web.Page) error { return h.show(pc, nil) }, "GET /trail.csv": h.export},
 		Changes:   web.Changes{"POST /trail": {Apply: h.search, Show: h.show}},
 		Labels:    web.Labels{"trail": {"day": "{trail}Day"}},
 	}
@@ -89,6 +90,42 @@ func (h Handlers) show(pc *web.Page, formErr error) error {
 	}
 	page.Error = pc.ExplainError(err)
 	return pc.Render(web.StatusOf(err), "trail.html", "Audit log", "", page)
+}
+
+// export goes on through the days until the file is full or two thirds of the request's time have passed.
+func (h Handlers) export(pc *web.Page) error {
+	query, err := h.parseQuery(pc.URL.Query())
+	if err != nil {
+		return err
+	}
+	table := web.NewTable[row](pc, web.TrailPath, nil)
+	for began := time.Now(); len(table.Rows) < web.MaxCSVRows && time.Since(began) < web.RequestTimeout*2/3; {
+		var entries []trail.Entry
+		if entries, query.Before, err = h.Desk.Trail.Search(query, web.MaxCSVRows-len(table.Rows)); err != nil {
+			return err
+		}
+		for _, e := range entries {
+			table.Rows = append(table.Rows, h.newRow(pc, e))
+		}
+		if query.Before == "" {
+			break
+		}
+	}
+	table.AddColumn("Time", func(r row) string { return web.TimeCell(r.AtMS) })
+	table.AddColumn("{trail}Person", func(r row) string { return r.Actor })
+	table.AddColumn("{trail}Action", func(r row) string { return r.Title })
+	table.AddColumn("State", func(r row) string { return r.Step })
+	table.AddColumn("About", func(r row) string { return cmp.Or(r.About, r.Route, r.Task) })
+	table.AddColumn("{trail}Proposal", func(r row) string { return r.Proposal })
+	table.AddColumn("Details", func(r row) string {
+		var details []string
+		for _, detail := range r.Details {
+			details = append(details, detail.Text+pc.Translate(": ")+detail.Value)
+		}
+		return strings.Join(details, " · ")
+	})
+	table.AddMerchantColumns(func(r row) *apiv1.Subject { return r.Subject.Tokens })
+	return table.SendCSV(web.CSVName("audit-log", query.Before != ""))
 }
 
 func (h Handlers) parseQuery(input url.Values) (q trail.Query, err error) {
