@@ -81,7 +81,7 @@ func (r EscrowDecision) validate(record *apiv1.Escrow) error {
 	case strings.TrimSpace(r.Reason) == "":
 		return problem.Errorf("words: a reason for the decision is required")
 	case r.Decision != escrow.Postpone && r.UntilMs != 0:
-		return problem.Errorf("until: a date is allowed only with \"keep\"; omit the date")
+		return problem.Errorf("until: only orders that are kept in escrow get a new date; omit the date")
 	}
 	if r.Decision == escrow.Postpone && r.UntilMs != record.DecideByMs { // a repetition changes nothing, however late
 		if err := escrow.ValidateUntil(r.UntilMs, wallclock.Now().UnixMilli()); err != nil {

@@ -167,7 +167,7 @@ func validateEscrowChange(req *apiv1.ChangeEscrowRequest) error {
 	case req.Change != escrow.Rekey && strings.TrimSpace(req.Words) == "":
 		return problem.Errorf("words: a reason for the decision is required")
 	case req.Change != escrow.Postpone && req.UntilMs != 0:
-		return problem.Errorf("until: a date is allowed only with \"keep\"; omit the date")
+		return problem.Errorf("until: only orders that are kept in escrow get a new date; omit the date")
 	case len(req.Orders) > 0 && !appliesToOrders:
 		return rpcerror.Errorf(problem.Invalid, "orders: individual orders can be specified only with \"pay\" or \"return\"; \"%s\" applies to the whole escrow", req.Change)
 	case len(req.Orders) > 0:

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"io"
-	"os"
 	"slices"
 	"strings"
 	"time"
@@ -29,6 +28,7 @@ type OutcomeOptions struct {
 	dayEnd  int64 // set if --time is only a date
 	file    string
 	table   *cli.TableFlags
+	cleared []*apiv1.PaymentOutcome // the file's first confirmed_good rows
 }
 
 type outcomesJSON struct {
@@ -122,11 +122,8 @@ The file can be CSV, XLSX or NDJSON, with these columns:
 
 func reportOneOutcome(cmd *cobra.Command, c *client.Client, o *OutcomeOptions) error {
 	setDayEnd(&o.outcome, o.dayEnd)
-	if usecase.MayReplaceFraud(cmd.Context(), c, &o.outcome) {
-		cli.Note(cmd, "warning: this replaces a recorded fraud or chargeback")
-		if err := cli.Confirm(cmd, !cli.IsTerminal(os.Stdin) || !cli.IsTerminal(os.Stderr), "Replace the outcome?"); err != nil {
-			return err
-		}
+	if err := confirmReplacedFrauds(cmd, c, &o.outcome); err != nil {
+		return err
 	}
 	results, err := c.ReportOutcomes(cmd.Context(), []*apiv1.PaymentOutcome{&o.outcome})
 	if err != nil {
@@ -197,6 +194,9 @@ func reportOutcomeFile(cmd *cobra.Command, c *client.Client, o *OutcomeOptions) 
 		return err
 	}
 	defer closeFile()
+	if err := confirmReplacedFrauds(cmd, c, o.cleared...); err != nil {
+		return err
+	}
 	out := outcomesJSON{ByResult: map[string]int{}, LineErrors: []shared.FailedCheckJSON{}, causesByLine: map[int]error{}}
 	var batch []*apiv1.PaymentOutcome
 	var lineNumbers []int // line numbers of the outcomes in batch
@@ -402,6 +402,9 @@ func (o *OutcomeOptions) indexOutcomes(file io.ReadSeeker) (outcomeConflictIndex
 		hasResults = hasResults || resultColumn >= 0 && row.Cells != nil && row.Cells[resultColumn] != ""
 		if outcome, err := o.readRow(rows.Columns, &row); err == nil {
 			outcomes.add(outcome, rows.Columns, &row)
+			if outcome.Result == "confirmed_good" && len(o.cleared) <= maxLookedUpRows {
+				o.cleared = append(o.cleared, outcome)
+			}
 		}
 	}
 	if !hasResults && paymentoutcome.Parse(o.outcome.Result).IsFraud() {
