@@ -2,7 +2,6 @@ package exceptions
 
 import (
 	"context"
-	"encoding/binary"
 	"slices"
 
 	"google.golang.org/grpc"
@@ -23,55 +22,6 @@ import (
 // Exceptions are keyed by token, a hash of the identifier that they apply to. Tokens are divided
 // into buckets, and a node fetches the buckets whose checksums differ. The exchange is stateless,
 // so it works no matter how long a node was down or how old its file is.
-
-// bucketBits is the number of leading token bits that select the bucket.
-const bucketBits = 10
-
-// checksumCache caches the bucket checksums of a set. Checksums omit records whose retention has
-// ended, so the cache is valid only until the next record's retention ends.
-type checksumCache struct {
-	set        *check.Exceptions
-	validFrom  int64 // the clock may be set back
-	validUntil int64
-	sums       []uint64
-}
-
-func bucketIndex(token *risk.Token) int {
-	return int(binary.BigEndian.Uint16(token[:]) >> (16 - bucketBits))
-}
-
-// computeSums computes the bucket checksums of a set. The algorithm must not change between
-// releases, or nodes would keep refetching the same exceptions.
-func computeSums(set *check.Exceptions, now int64) checksumCache {
-	cache := checksumCache{set: set, validFrom: now, validUntil: 1<<63 - 1}
-	for token, e := range set.All() {
-		if e.Keep <= now {
-			continue
-		}
-		if cache.sums == nil {
-			cache.sums = make([]uint64, 1<<bucketBits)
-		}
-		cache.validUntil = min(cache.validUntil, e.Keep)
-		hash := binary.BigEndian.Uint64(token[:]) ^ uint64(e.Kind)
-		for _, value := range [...]uint64{binary.BigEndian.Uint64(token[8:]), uint64(e.Changed), e.By, uint64(e.Expires), uint64(e.Advice)} {
-			hash = (hash ^ value) * 0x9e3779b97f4a7c15
-			hash ^= hash >> 32
-		}
-		cache.sums[bucketIndex(&token)] += hash
-	}
-	return cache
-}
-
-// currentWithSums returns the set and its checksums. An empty set has no checksums.
-func (s *replicatedSet) currentWithSums() (*check.Exceptions, []uint64) {
-	now := s.Now().UnixMilli()
-	s.sumsMu.Lock()
-	defer s.sumsMu.Unlock()
-	if set := s.currentSet(); s.sums.set != set || now < s.sums.validFrom || s.sums.validUntil <= now {
-		s.sums = computeSums(set, now)
-	}
-	return s.sums.set, s.sums.sums
-}
 
 // AnswerPeer sends another node of the institution the exceptions that it may be missing.
 func (s *replicatedSet) AnswerPeer(req *apiv1.ExceptionsRequest, stream grpc.ServerStreamingServer[apiv1.ExceptionsPart]) error {
@@ -115,14 +65,18 @@ func (s *replicatedSet) sendDifferingBuckets(req *apiv1.ExceptionsRequest, build
 		return builder.part, sums, nil
 	}
 	now := s.Now().UnixMilli()
-	for token, e := range set.All() {
-		index := bucketIndex(&token)
-		if !isWanted(e, now) || len(req.Sums) > 0 && len(sums) > 0 && req.Sums[index] == sums[index] {
+	for index := range 1 << bucketBits {
+		if len(req.Sums) > 0 && len(sums) > 0 && req.Sums[index] == sums[index] {
 			continue
 		}
-		if fullPart := builder.addToken(&token, e); fullPart != nil {
-			if err := send(fullPart); err != nil {
-				return nil, nil, err
+		for token, e := range bucketOf(set, index) {
+			if !isWanted(e, now) {
+				continue
+			}
+			if fullPart := builder.addToken(&token, e); fullPart != nil {
+				if err := send(fullPart); err != nil {
+					return nil, nil, err
+				}
 			}
 		}
 	}

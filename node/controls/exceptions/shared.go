@@ -33,8 +33,7 @@ type replicatedSet struct {
 	scopes      atomic.Pointer[scopeSet]         // nil or empty until an exception has a scope
 	set         atomic.Pointer[check.Exceptions] // replaced only under mu
 	maxTokens   int                              // above this size, the set accepts no new token
-	sums        checksumCache
-	sumsMu      sync.Mutex
+	checksums   checksumCache
 
 	mu       sync.Mutex
 	file     exceptionsFile
@@ -105,7 +104,7 @@ func (s *replicatedSet) change(buildChanges func(set *check.Exceptions, now int6
 	}
 	// Add the scopes before publishing the set, or a check could miss the new exceptions.
 	s.addScopes(scopes)
-	s.set.Store(newSet)
+	s.replaceSet(newSet, applied)
 	s.publish(newSet)
 	s.raiseVersion(applied)
 	s.reportVersion()
