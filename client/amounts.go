@@ -40,7 +40,7 @@ func ParseAmountUnit(name string) (AmountUnit, error) {
 
 // ErrNoUnit is returned if no unit was specified and an amount does not look like minor units.
 var ErrNoUnit = problem.Errorf("so it may be in yuan or in fen; %s",
-	problem.Remedy("specify --amounts yuan or --amounts fen", "enter the amount in yuan as amount_decimal"))
+	problem.Remedy("specify --amounts yuan or --amounts fen", "choose the amount unit, or add it to the column's title, as in 金额（元）"))
 
 // ParseMinor parses an amount in unit a and returns it in minor units.
 func (a AmountUnit) ParseMinor(text string) (int64, error) {

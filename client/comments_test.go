@@ -10,7 +10,7 @@ func TestRuleSetCommentsAreMasked(t *testing.T) {
 		"when: payer.phone == \"13800138000\"\n":               "when: payer.phone == \"13800138000\"\n",
 		"reason: {en: \"call # 13800138000\", zh: \"致电\"}\r\n": "reason: {en: \"call # 13800138000\", zh: \"致电\"}\r\n",
 	} {
-		if got := string(maskComments([]byte(source))); got != want {
+		if got := string(MaskComments([]byte(source))); got != want {
 			t.Errorf("%q is masked as %q", source, got)
 		}
 	}

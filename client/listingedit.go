@@ -73,8 +73,11 @@ func (c listingContent) with(values map[string]string) (listingContent, error) {
 		if !isGiven || text == present.text {
 			continue
 		}
-		if slices.Contains([]string{"note", "note_zh", "reference"}, present.name) {
+		switch present.name {
+		case "note", "note_zh":
 			text = maskNote(text)
+		case "reference":
+			text = maskCaseNumber(text)
 		}
 		if err := reportFields[present.name](&report, text); err != nil {
 			return c, listfile.AddFieldName(present.name, err)

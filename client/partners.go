@@ -198,6 +198,7 @@ func (c *Client) prepareHoldRequest(
 		return nil, problem.InField("merchant", err)
 	}
 	out.Merchant, out.MerchantTokens = "", merchant.Tokens
+	out.Words = mask.Identifiers(out.Words, in.Merchant)
 	return out, nil
 }
 
@@ -260,7 +261,7 @@ func RefusePersonalOrderNumber(order string) error {
 }
 
 // MaskRequestText returns a request's text and reference as a node would store them, with personal
-// numbers masked.
-func MaskRequestText(text, reference string) (string, string) {
-	return mask.Text(strings.TrimSpace(text)), mask.Reference(strings.TrimSpace(reference))
+// numbers and the request's merchant masked.
+func MaskRequestText(r *apiv1.AskHoldRequest) (text, reference string) {
+	return mask.Text(mask.Identifiers(strings.TrimSpace(r.Words), r.Merchant)), mask.Reference(strings.TrimSpace(r.Reference))
 }

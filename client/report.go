@@ -569,14 +569,14 @@ func maskBody(op risk.ItemOp, data []byte) ([]byte, error) {
 		return body.Encode()
 	case risk.ItemLift, risk.ItemSuspend, risk.ItemResume, risk.ItemUnprotect:
 		return []byte(mask.Text(string(data))), nil
-	default: // rule sets are masked earlier, by maskComments
+	default: // rule sets are masked earlier, by MaskComments
 		return data, nil
 	}
 }
 
-// maskComments masks personal numbers in the comments of a rule set. Numbers in expressions are
-// part of the rule and stay unchanged.
-func maskComments(source []byte) []byte {
+// MaskComments masks personal numbers in the comments of a rule set. Numbers in expressions are
+// part of the rule and stay unchanged. It is for this module's use.
+func MaskComments(source []byte) []byte {
 	if !mask.MayContainNumber(source) {
 		return source
 	}

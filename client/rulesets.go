@@ -32,7 +32,7 @@ func (c *Client) RuleSource(ctx context.Context, version uint32) ([]byte, error)
 // PublishRules publishes a rule set without activating it, and returns its version. Personal
 // numbers in the rule set's comments, such as phone numbers, are masked.
 func (c *Client) PublishRules(ctx context.Context, author *Author, source []byte) (uint32, error) {
-	source = maskComments(source)
+	source = MaskComments(source)
 	hash := sha256.Sum256(source)
 	body := risk.NewBody(source)
 	item := risk.Item{Op: risk.ItemDocument, Commitment: body.Commit()}
@@ -60,7 +60,7 @@ func (c *Client) PublishRules(ctx context.Context, author *Author, source []byte
 
 // RuleSetHash returns the hash that [Client.PublishRules] gives a rule set.
 func RuleSetHash(source []byte) []byte {
-	hash := sha256.Sum256(maskComments(source))
+	hash := sha256.Sum256(MaskComments(source))
 	return hash[:]
 }
 

@@ -7,7 +7,10 @@ import (
 
 // maskNote masks the note of a change that names its target by id, such as a lift. Every member can read the
 // note. The target's identifier is unknown here, so everything that is written like one is masked.
-func maskNote(note string) string { return mask.Addresses(mask.Merchants(mask.Text(note))) }
+func maskNote(note string) string { return mask.Serials(maskCaseNumber(note)) }
+
+// maskCaseNumber is like maskNote, for a field that is meant to hold a serial number.
+func maskCaseNumber(text string) string { return mask.Addresses(mask.Merchants(mask.Text(text))) }
 
 // withoutIdentifiers masks the record's own identifiers in the texts of its listing, which every member can read.
 func (r *Report) withoutIdentifiers(body risk.ListingBody) risk.ListingBody {
@@ -21,6 +24,9 @@ func (r *Report) withoutIdentifiers(body risk.ListingBody) risk.ListingBody {
 			spellings = r.spellings()
 		}
 		*text = mask.Identifiers(*text, spellings...)
+	}
+	if r.Kind == risk.KindMerchant || r.Kind == risk.KindTerminal { // a note may name another row of the file
+		body.Note, body.NoteZH = mask.Merchants(body.Note), mask.Merchants(body.NoteZH)
 	}
 	return body
 }

@@ -10,7 +10,7 @@ import (
 )
 
 func TestNotesDoNotShareTheIdentifierOfTheirChange(t *testing.T) {
-	const note = "0102/990051 exceeded 5000/day"
+	const note = "990051, that is 0102/990051 exceeded 5000/day"
 	id := risk.ListingID{Leaf: 7}
 	for name, send := range map[string]func(to client.Sender){
 		"lift":      func(to client.Sender) { _, _ = client.Lift(t.Context(), to, risk.LiftWithdrawn, note, id) },
@@ -32,13 +32,13 @@ func TestNotesDoNotShareTheIdentifierOfTheirChange(t *testing.T) {
 }
 
 func TestListingsDoNotShareTheirOwnIdentifier(t *testing.T) {
-	const file = "merchant,note,reference,category,exit_how\n0102/990051,0102/990051 exceeded 5000/day,AJ-990051,shop 99 00 51,quote 990051\n"
+	const file = "merchant,note,reference,category,exit_how\n0102/990051,0102/990051 exceeded 5000/day like 0102/990052,AJ-990051,shop 99 00 51,quote 990051\n"
 	network := newNetwork(t)
 	o := client.RowOptions{Format: client.FormatCSV}
 	if first := importText(t, network, risk.KindMerchant, file, o); first.err != nil || first.Accepted != 1 {
 		t.Fatalf("%s: %v", first.counts(), first.err)
 	}
-	for _, want := range []string{"*** exceeded 5000/day", "shop ***", "quote ***"} {
+	for _, want := range []string{"*** exceeded 5000/day like ***", "shop ***", "quote ***"} {
 		if sent := bytes.Join(network.sent, nil); bytes.Contains(sent, []byte("990051")) || !bytes.Contains(sent, []byte(want)) {
 			t.Errorf("want %q in %q", want, sent)
 		}

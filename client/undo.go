@@ -52,6 +52,8 @@ type UndoPlan struct {
 	// undo still marks them as undone, like the other reports in the range.
 	AlreadyWithdrawn int
 	AlreadyUndone    int
+	// Conceded holds the reports in NewListings that have an open complaint. Ending them concedes it.
+	Conceded []risk.ListingID
 	// UnchangedByReason counts the reports that the undo leaves alone. The keys are:
 	//
 	//   - "hub", "complaint", "reporter", "time": who or what already ended the listing
@@ -211,6 +213,7 @@ type changedReport struct {
 	id              risk.ListingID // its oldest listing that changed in the range
 	code            uint16
 	isLifted        bool
+	isDisputed      bool
 	state           string
 	endedBy         string
 	contentLeaf     uint64
@@ -275,6 +278,7 @@ func (c *changeCollector) add(message *apiv1.ListChangesResponse) error {
 		// WordsLeaf is the ledger index of the listing's current content.
 		report.code = uint16(change.Code)
 		report.state = change.State
+		report.isDisputed = report.isDisputed || change.Disputed
 		report.endedBy = change.EndedBy
 		report.contentLeaf = max(report.contentLeaf, change.WordsLeaf)
 		report.suspendedImport = risk.LeafRange{From: change.SuspendedFrom, To: change.SuspendedTo}
@@ -296,7 +300,7 @@ func (c *changeCollector) makePlan() *UndoPlan {
 		c.addIfSuspended(report)
 	}
 	c.addImports()
-	for _, ids := range [][]risk.ListingID{p.toEnd, p.toRestore, p.toReinstate, p.endedEarlier, p.inForce, p.suspended} {
+	for _, ids := range [][]risk.ListingID{p.toEnd, p.toRestore, p.toReinstate, p.Conceded, p.endedEarlier, p.inForce, p.suspended} {
 		slices.SortFunc(ids, func(a, b risk.ListingID) int { // nodes process sorted IDs faster
 			return cmp.Or(cmp.Compare(a.Leaf, b.Leaf), cmp.Compare(a.Item, b.Item))
 		})
@@ -348,6 +352,9 @@ func (p *UndoPlan) addCurrent(report *changedReport, isNew bool) {
 	if isNew {
 		p.NewListings[report.code]++
 		p.toEnd = append(p.toEnd, report.id)
+		if report.isDisputed {
+			p.Conceded = append(p.Conceded, report.id)
+		}
 	} else {
 		p.RevisedListings[report.code]++
 		p.toRestore = append(p.toRestore, report.id)

@@ -4,11 +4,14 @@ package console_test
 
 import (
 	"html"
+	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/testkit/await"
+	"github.com/risknet/risknet/jobs/usecase"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -89,5 +92,52 @@ func TestEditorDoesNotDropAColleaguesRule(t *testing.T) {
 	sets, err := hub.RuleSets(t.Context())
 	if err != nil || len(sets.RuleSets) != int(version) || !strings.Contains(html.UnescapeString(page), "# mine") {
 		t.Errorf("got the sets %v and %v, or the text is lost", sets, err)
+	}
+}
+
+func TestUndoWarnsThatItConcedesAComplaint(t *testing.T) {
+	s := newReleaseSite(t)
+	s.Report("member-2", badMerchant)
+	page, form := s.openForm(s.pay("T-1", badMerchant, "step_up"))
+	reporter := s.nodes.connect("member-2")
+	conceded := func() []risk.ListingID {
+		plan, err := usecase.Undo{Since: time.Now().Add(-time.Hour)}.Plan(t.Context(), reporter, nil)
+		s.Must(err)
+		if hasWarning := slices.ContainsFunc(plan.Warnings, func(w usecase.Warning) bool { return w.Kind == usecase.UndoConcedes }); hasWarning != (len(plan.Conceded) > 0) {
+			t.Fatalf("complaints about %v, but the warnings are %v", plan.Conceded, plan.Warnings)
+		}
+		return plan.Conceded
+	}
+	if ids := conceded(); len(ids) != 0 {
+		t.Fatalf("before any complaint, the undo concedes %v", ids)
+	}
+	s.acquirer.post(200, page, form...)
+	s.hub.post(200, "complaints/passed")
+	await.Condition(t, "the undo names the complaint", func() bool { return len(conceded()) == 1 })
+}
+
+func TestAMistypedRecordKeepsItsFormAndSendsNothing(t *testing.T) {
+	s := newOffices(t)
+	size := func() uint64 {
+		s.nodes.awaitSync()
+		network, err := s.member.Network(t.Context())
+		s.Must(err)
+		return network.Head.Size
+	}
+	before := size()
+	wantTexts(t, s.acquirer.postFile(400, "inspections", "", nil, "merchant", "0102/5", "result", "failed"), `value="0102/5"`, `aria-invalid="true"`)
+	wantTexts(t, s.acquirer.postReport(400, "", "", "kind", "merchant", "value", "990051"), `value="990051"`, `aria-invalid="true"`)
+	if after := size(); after != before {
+		t.Errorf("the ledger grew from %d to %d", before, after)
+	}
+}
+
+func TestAHoldDoesNotNameItsMerchant(t *testing.T) {
+	s := newOffices(t)
+	hold, err := s.member.AskHold(t.Context(), &apiv1.AskHoldRequest{
+		Partner: "member-2", Order: "T-1", Amount: 100, Currency: "CNY", Code: 12, Hours: 24, Merchant: "0102/880011", Words: "paid 0102/880011, no. 880011",
+	})
+	if err != nil || hold.Words != "paid ***, no. ***" {
+		t.Errorf("got %v, %v", hold, err)
 	}
 }

@@ -2578,6 +2578,8 @@ type ListingChange struct {
 	// Set while the listing is suspended as part of an import: that import's range of the ledger.
 	SuspendedFrom uint64 `protobuf:"varint,8,opt,name=suspended_from,json=suspendedFrom,proto3" json:"suspended_from,omitempty"`
 	SuspendedTo   uint64 `protobuf:"varint,9,opt,name=suspended_to,json=suspendedTo,proto3" json:"suspended_to,omitempty"`
+	// Set while a complaint about the listing is open.
+	Disputed      bool `protobuf:"varint,10,opt,name=disputed,proto3" json:"disputed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2673,6 +2675,13 @@ func (x *ListingChange) GetSuspendedTo() uint64 {
 		return x.SuspendedTo
 	}
 	return 0
+}
+
+func (x *ListingChange) GetDisputed() bool {
+	if x != nil {
+		return x.Disputed
+	}
+	return false
 }
 
 // PreviewUndoRequest is one undo command. All requests of a call name the same reporter.
@@ -7263,7 +7272,7 @@ const file_risknet_v1_network_proto_rawDesc = "" +
 	"\x0eother_reporter\x18\x06 \x01(\tR\rotherReporter\x12\x1c\n" +
 	"\tprecision\x18\a \x01(\rR\tprecision\x12'\n" +
 	"\x0fprecision_after\x18\b \x01(\rR\x0eprecisionAfter\x12\x1a\n" +
-	"\bextended\x18\t \x01(\x04R\bextended\"\x88\x02\n" +
+	"\bextended\x18\t \x01(\x04R\bextended\"\xa4\x02\n" +
 	"\rListingChange\x12\x18\n" +
 	"\alisting\x18\x01 \x01(\tR\alisting\x12\x16\n" +
 	"\x06change\x18\x02 \x01(\tR\x06change\x12\x12\n" +
@@ -7274,7 +7283,9 @@ const file_risknet_v1_network_proto_rawDesc = "" +
 	"\bended_by\x18\x06 \x01(\tR\aendedBy\x12\x17\n" +
 	"\acase_id\x18\a \x01(\tR\x06caseId\x12%\n" +
 	"\x0esuspended_from\x18\b \x01(\x04R\rsuspendedFrom\x12!\n" +
-	"\fsuspended_to\x18\t \x01(\x04R\vsuspendedTo\"\xe3\x01\n" +
+	"\fsuspended_to\x18\t \x01(\x04R\vsuspendedTo\x12\x1a\n" +
+	"\bdisputed\x18\n" +
+	" \x01(\bR\bdisputed\"\xe3\x01\n" +
 	"\x12PreviewUndoRequest\x12\x1a\n" +
 	"\breporter\x18\x01 \x01(\tR\breporter\x12\x15\n" +
 	"\x06by_hub\x18\x02 \x01(\bR\x05byHub\x12\x12\n" +

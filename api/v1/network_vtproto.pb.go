@@ -2331,6 +2331,16 @@ func (m *ListingChange) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.Disputed {
+		i--
+		if m.Disputed {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x50
+	}
 	if m.SuspendedTo != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.SuspendedTo))
 		i--
@@ -7262,6 +7272,9 @@ func (m *ListingChange) SizeVT() (n int) {
 	}
 	if m.SuspendedTo != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.SuspendedTo))
+	}
+	if m.Disputed {
+		n += 2
 	}
 	n += len(m.unknownFields)
 	return n
@@ -15187,6 +15200,26 @@ func (m *ListingChange) UnmarshalVT(dAtA []byte) error {
 					break
 				}
 			}
+		case 10:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Disputed", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.Disputed = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

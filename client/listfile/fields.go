@@ -110,7 +110,7 @@ func (o *RowOptions) validateColumns() error {
 type FieldName string
 
 var fieldsInChinese = map[FieldName]string{"file": "文件", "complaint": "申诉", "profile": "配置文件", "kind": "主体类型", "value": "标识", "expires": "到期时间", "until": "截止日", "source": "有权机构或名单的名称",
-	"comment": "原因", "action": "处置", "result": "交易结果", "code": "风险类型", "level": "风险等级", "advice": "建议措施", "role": "涉案角色",
+	"comment": "原因", "action": "处置", "result": "结果", "code": "风险类型", "level": "风险等级", "advice": "建议措施", "role": "涉案角色",
 	"amount": "金额", "amount_decimal": "金额", "currency": "币种", "time": "时间", "order": "订单号", "transaction_id": "交易号", "channel": "支付方式", "phase": "阶段", "is_refund": "退款标记", "scene": "场景", "mcc": "商户类别码",
 	"country": "受理国家或地区", "payer_country": "付款账户所在国家或地区", "purpose": "数据用途", "tier": "证据等级", "list": "名单", "category": "类别", "origin": "来源", "partner": "合作机构", "merchant": "商户"}
 

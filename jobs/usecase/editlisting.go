@@ -2,6 +2,7 @@ package usecase
 
 import (
 	"context"
+	"slices"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
@@ -57,6 +58,11 @@ func (r EditListing) Plan(ctx context.Context, node editNode) (*EditListingPlan,
 	if plan.CanUndo = plan.savesDates || !edit.IsExtension; !plan.CanUndo {
 		plan.Warnings.addLastingExtension()
 	}
+	isNewEvidence := func(c client.FieldChange) bool { return c.Field == "reference" && c.After != "" }
+	isRuled := r.Listing.Ruling == risk.RulingBinding || r.Listing.Ruling == risk.RulingRepeated
+	if isRuled && slices.ContainsFunc(edit.Changes, isNewEvidence) {
+		plan.Warnings.add(WarnEndsRuling, i18n.Textf("a new case number counts as new evidence, so the hub's limit on this listing ends, and it may stop payments again"))
+	}
 	return plan, nil
 }
 
@@ -64,6 +70,9 @@ func (r EditListing) Plan(ctx context.Context, node editNode) (*EditListingPlan,
 func (p *EditListingPlan) Apply(ctx context.Context, to client.Sender) (risk.LeafRange, error) {
 	return p.Send(ctx, to, p.savesDates)
 }
+
+// WarnEndsRuling means that an edit supersedes the hub's ruling on a complaint.
+const WarnEndsRuling WarningKind = "ends ruling"
 
 // WarnLastingExtension means that the network's protocol cannot undo an extension.
 const WarnLastingExtension WarningKind = "lasting extension"

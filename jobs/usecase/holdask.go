@@ -51,7 +51,7 @@ type holdMerchantHasher interface {
 // Plan validates the request.
 func (r HoldRequest) Plan(ctx context.Context, node holdAsker) (*HoldRequestPlan, error) {
 	order := proto.CloneOf(r.Order)
-	order.Words, order.Reference = client.MaskRequestText(order.Words, order.Reference)
+	order.Words, order.Reference = client.MaskRequestText(order)
 	if err := fields.ValidHoldRequest(order); err != nil {
 		return nil, err
 	}

@@ -97,7 +97,7 @@ func (r ChangeOwnRules) Plan(ctx context.Context, node ownRulesNode) (*OwnRulesP
 	case OwnRulesSwitch:
 		err = r.planSwitch(plan, status)
 	case OwnRulesPublish:
-		err = plan.publish(r.Source, r.StopLimitPPM)
+		err = plan.publish(client.MaskComments(r.Source), r.StopLimitPPM)
 	}
 	if err != nil {
 		return nil, err

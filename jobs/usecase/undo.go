@@ -73,6 +73,7 @@ func ParseUndoRange(text string) (from, to uint64, err error) {
 // The warnings of an undo.
 const (
 	UndoIsEstimate   WarningKind = "undo_is_estimate"
+	UndoConcedes     WarningKind = "undo_concedes"
 	UndoExceedsDraft WarningKind = "undo_exceeds_draft"
 	UndoSkips        WarningKind = "undo_skips"
 )
@@ -121,6 +122,10 @@ func (r Undo) Plan(ctx context.Context, node undoNode, progress func(found int))
 	plan.addSkips()
 	if plan.IsEstimate && !r.Action.IsSuspension() {
 		plan.Warnings.add(UndoIsEstimate, i18n.Textf("no node has previewed this undo, so it may undo fewer changes than shown"))
+	}
+	if n := len(plan.Conceded); n > 0 && !r.Action.IsSuspension() {
+		plan.Warnings.add(UndoConcedes, i18n.Textf("the undo concedes the open complaints about %s, such as %s; that cannot be undone",
+			i18n.Count(n, "listing"), plan.Conceded[0]))
 	}
 	if r.ForDraft && !r.Action.IsSuspension() {
 		plan.fitDraft()

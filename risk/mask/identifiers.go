@@ -3,6 +3,7 @@ package mask
 import (
 	"net/netip"
 	"regexp"
+	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -111,6 +112,24 @@ func Merchants(text string) string {
 			return pair
 		}
 		return hidden
+	})
+}
+
+var (
+	amountOrWord = regexp.MustCompile(`\d+(\.\d\d?\b|/\d{0,3}[a-z天日周月年]| ?(元|yuan|fen|CNY))|[\w\p{Nd}-]+`)
+	amountUnit   = regexp.MustCompile(`[./元]|^\d+ ?(yuan|fen|CNY)$`)
+	longRun      = regexp.MustCompile(`\p{Nd}{6}|\w{8,}`)
+)
+
+// Serials masks the words that may be a merchant's bare number, or the id of a device or wallet: those with six
+// digits in a row, or with a digit among eight characters in a row. Amounts stay.
+func Serials(text string) string {
+	hasDigit := func(run string) bool { return strings.ContainsFunc(run, unicode.IsDigit) }
+	return amountOrWord.ReplaceAllStringFunc(text, func(word string) string {
+		if slices.ContainsFunc(longRun.FindAllString(word, -1), hasDigit) && !amountUnit.MatchString(word) {
+			return hidden
+		}
+		return word
 	})
 }
 

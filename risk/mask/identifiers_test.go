@@ -45,3 +45,16 @@ func TestOnlyIdentifiersAreMaskedByTheirShape(t *testing.T) {
 		}
 	}
 }
+
+func TestSerialsAreMaskedButAmountsAndDatesStay(t *testing.T) {
+	for text, want := range map[string]string{
+		"DEV-abcxyz77 was fine": "*** was fine", "no. 550033.": "no. ***.", "商户５５００３３无误": "商户***无误",
+		"3f2b8c1e-9d4a-4b7e-a1c2-5e6f7a8b9c0d, oUpF8uMuAJO_M2pxb1Q9zNjWeS6o": "***, ***",
+		"200000/day, 120000.50, 300000元, 300000 yuan":                        "200000/day, 120000.50, 300000元, 300000 yuan",
+		"case 2026-17, ticket 88812/A, on 2027-01-05, misunderstood":         "case 2026-17, ticket 88812/A, on 2027-01-05, misunderstood",
+	} {
+		if got := Serials(text); got != want {
+			t.Errorf("%q: got %q, want %q", text, got, want)
+		}
+	}
+}

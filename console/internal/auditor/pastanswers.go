@@ -59,9 +59,9 @@ func parseMoment(form []web.Field) (m moment, err error) {
 		return m, err
 	}
 	if m.AtMS, _, err = client.ParseLocalTime(timeText); err != nil {
-		err = problem.InField("time", err)
+		err = problem.InField("at", err)
 	} else if m.AtMS > wallclock.Now().UnixMilli() {
-		err = web.Errorf("time: this time is in the future; enter a past time")
+		err = web.Errorf("at: this time is in the future; enter a past time")
 	}
 	return m, err
 }
@@ -232,7 +232,7 @@ func (h *Handlers) answerPastCheck(
 		state.size = m.Size
 		if m.Size == 0 {
 			if state.size, err = ledger.SizeAt(ctx, checkpoint, time.UnixMilli(m.AtMS)); err == nil && state.size == 0 {
-				err = web.Errorf("time: the network did not exist yet at this time; enter a later time")
+				err = web.Errorf("at: the network did not exist yet at this time; enter a later time")
 			}
 		}
 		if err == nil && state.size > checkpoint.Size {

@@ -282,6 +282,7 @@ func (h *Handlers) showExtendException(pc *web.Page, formErr error) error {
 		return err
 	}
 	pc.StartEdit(exceptionValues(exception))
+	lastPossibleDay := pc.Now().AddDate(0, 0, -1).UnixMilli() + risk.RetentionMillis
 	return pc.ShowConfirm(&web.ConfirmView{
 		Title: "Extend an exception",
 		Texts: []string{
@@ -294,7 +295,7 @@ func (h *Handlers) showExtendException(pc *web.Page, formErr error) error {
 				Name:  "until",
 				Label: "Valid through",
 				Type:  "date",
-				Value: time.UnixMilli(exception.ExpiresAtMs).Add(defaultListingPeriod).Format(time.DateOnly),
+				Value: time.UnixMilli(min(exception.ExpiresAtMs+defaultListingPeriod.Milliseconds(), lastPossibleDay)).Format(time.DateOnly),
 			},
 		},
 		ButtonText: pc.Translate("Confirm extension"),
@@ -384,6 +385,13 @@ func (h *Handlers) exceptionsCSV(pc *web.Page) error {
 	})
 	table.AddColumn("Changed by", func(r exceptionRow) string { return r.Origin.Author() })
 	table.AddColumn("Time", func(r exceptionRow) string { return web.FormatTime(r.Origin.GetAtMs()) })
+	table.AddColumn("Overrides", func(r exceptionRow) string {
+		var listings []string
+		for _, l := range r.Overridden {
+			listings = append(listings, l.ID+" "+l.RiskType)
+		}
+		return strings.Join(listings, "; ")
+	})
 	table.AddMerchantColumns(func(r exceptionRow) *apiv1.Subject {
 		subject, _ := web.ParseSubject(exceptionSubject(r.override)) // nil if it has no tokens
 		return subject

@@ -48,6 +48,11 @@ func showInspections(pc *web.Page, page *inspectionsView, formErr error) error {
 
 // addInspections is the equivalent of `risknet attest add --inspection`.
 func (h *Handlers) addInspections(pc *web.Page) error {
+	if len(pc.File.Content) == 0 { // a typing mistake must not reach the ledger as an empty import
+		if err := h.importInspections(pc, submittedInspection(pc), true); err != nil {
+			return err
+		}
+	}
 	page := submittedInspection(pc)
 	if err := h.importInspections(pc, page, false); err != nil {
 		return err
@@ -109,6 +114,9 @@ func (h *Handlers) importInspections(pc *web.Page, page *inspectionsView, isDryR
 	result.ImportResult, err = plan.Apply(pc.Context(), h.Node, author, usecase.ImportWatcher{Reject: result.addReject})
 	if err != nil {
 		return err
+	}
+	if isDryRun && result.Rejected > 0 && result.Rejected == result.Read {
+		return web.RejectError(&result.Rejects[0])
 	}
 	result.recordFormat(plan.Rows)
 	page.Imported = result

@@ -163,9 +163,6 @@ func (h *Handlers) planInspections(pc *web.Page) (plan *web.Plan, err error) {
 	if err != nil {
 		return nil, err
 	}
-	if tried := page.Imported; tried.Rejected > 0 && tried.Rejected == tried.Read {
-		return nil, errors.New(pc.RejectReason(&tried.Rejects[0]))
-	}
 	describeImport(pc.Locale, plan, page.Imported)
 	return plan, nil
 }

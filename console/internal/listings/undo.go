@@ -84,7 +84,7 @@ func (h *Handlers) undoTaskPage(pc *web.Page) error {
 	page := undoView{undoTask: task, Plan: describeUndo(pc, task.Undo)}
 	page.BackURL = "listings?view=" + uploadsView
 	if task.Result != nil {
-		page.Skips = pc.WarningLines(task.Result.Skips)
+		page.Skips = pc.WarningLines(slices.Concat(task.Undo.Skips, task.Result.Skips))
 	}
 	if task.Undo.IsForeign {
 		page.Reporter = task.Undo.Reporter.String()

@@ -44,20 +44,20 @@ func (h *Handlers) addState(pc *web.Page, page *paymentView, decision *apiv1.Dec
 	}
 	page.CanVerify = page.Answer.CanRecordIdentityCheck() && !isVerified && !p.IsFraud() && p.Authorization() != outcome.Approved
 	page.CanRelease = page.CanRelease && !p.IsFraud()
-	if now == nil || page.State == nil {
-		return nil
+	if now != nil && page.State != nil {
+		page.State.Explanation = pc.Translate("A check now advises: %s.", pc.TermLabel(now.Advice))
 	}
-	page.State.Explanation = pc.Translate("A check now advises: %s.", pc.TermLabel(now.Advice))
-	if result != outcome.ConfirmedGood {
+	if result != outcome.ConfirmedGood || !usecase.MayBeFalsePositive(decision) {
 		return nil
 	}
 	return h.addRelease(pc, page, decision, now)
 }
 
 // addRelease adds the release of a payment that is confirmed good. now shows whether its exception still applies.
+// It is nil if the node was too slow.
 func (h *Handlers) addRelease(pc *web.Page, page *paymentView, decision *apiv1.Decision, now *apiv1.CheckResponse) error {
 	isException := func(r *apiv1.Reason) bool { return r.Rule == risk.ReasonOverride && r.Advice == risk.Allow.String() }
-	if !slices.ContainsFunc(now.Reasons, isException) {
+	if now != nil && !slices.ContainsFunc(now.Reasons, isException) {
 		return nil
 	}
 	exceptions, _, err := h.Node.OverridesWithoutListing(pc.Context(), usecase.MaxExceptionsToRead)
@@ -74,7 +74,7 @@ func (h *Handlers) addRelease(pc *web.Page, page *paymentView, decision *apiv1.D
 		event := web.TimelineEvent{AtMS: e.Origin.GetAtMs(), Tone: "good", Text: text, Actor: e.Origin.GetPerson()}
 		page.Events = append(page.Events, event)
 		page.State.Badge, page.State.Text = pc.Translate("{payment}released"), text
-		advice, _ := risk.ParseAdvice(now.Advice)
+		advice, _ := risk.ParseAdvice(now.GetAdvice())
 		page.CanRelease = page.CanRelease && payment.Stops(advice)
 		break
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/jobs/usecase"
+	"github.com/risknet/risknet/risk/mask"
 	"github.com/risknet/risknet/rules"
 )
 
@@ -108,6 +109,9 @@ type ruleText struct {
 // build returns the set in force with the new rule.
 func (page *newRuleView) build(pc *web.Page) (*trialInput, error) {
 	field := func(name string) string { return strings.TrimSpace(pc.PostForm.Get(name)) }
+	for _, name := range []string{"reason_en", "reason_zh"} {
+		pc.PostForm.Set(name, mask.Text(field(name)))
+	}
 	currency, err := client.CurrencyCode(cmp.Or(field("currency"), "CNY"))
 	if err != nil {
 		return nil, err

@@ -172,14 +172,18 @@ func (h *Handlers) searchSources(pc *web.Page, s *client.SearchText, isConfirmed
 
 func (h *Handlers) findPayments(pc *web.Page, s *client.SearchText) (hits []searchHit, err error) {
 	var decisions []*apiv1.Decision
+	var unreachable []string
 	_, err = h.Node.Decisions(pc.Context(), &apiv1.ListDecisionsRequest{
 		TransactionId: s.Order,
 		Limit:         100,
 	}, func(page *apiv1.ListDecisionsResponse) error {
-		decisions = append(decisions, page.Decisions...)
+		decisions, unreachable = append(decisions, page.Decisions...), page.Unreachable
 		return nil
 	})
 	if len(decisions) == 0 {
+		if err == nil && len(unreachable) > 0 {
+			err = web.Errorf("%s is unreachable, and may have this payment", strings.Join(unreachable, ", "))
+		}
 		return nil, err
 	}
 	found := activity.NewestFirst(stored.GroupAll(decisions))

@@ -35,21 +35,27 @@ func (pc *Page) ShowPlan(page Confirmation) error {
 	return pc.Render(http.StatusOK, "plan.html", page.Title, "", page)
 }
 
-// keepForm replaces the last form of this route, so that few files stay in memory.
+// keepForm lets a form with a file replace the last such form of its route, so that few files stay in memory.
 func (pc *Page) keepForm() (id string) {
 	kept := &keptForm{id: rand.Text(), path: pc.URL.Path, query: pc.URL.RawQuery, values: maps.Clone(pc.PostForm), file: pc.File}
-	pc.Session.keptForms.Store(pc.Pattern, kept)
+	if len(kept.file.Content) > 0 {
+		pc.Session.keptForms.Store(pc.Pattern, kept)
+	} else {
+		pc.Session.keptForms.Store(kept.id, kept)
+	}
 	return kept.id
 }
 
 // takeKeptForm returns a form once.
 func (pc *Page) takeKeptForm(id string) (*keptForm, error) {
-	stored, _ := pc.Session.keptForms.Load(pc.Pattern)
-	kept, _ := stored.(*keptForm)
-	if kept == nil || kept.id != id || kept.path != pc.URL.Path || !pc.Session.keptForms.CompareAndDelete(pc.Pattern, kept) {
-		return nil, Errorf("form: already submitted, or replaced by a newer one; check the result, and fill it in again if needed")
+	for _, key := range []string{id, pc.Pattern} {
+		stored, _ := pc.Session.keptForms.Load(key)
+		kept, _ := stored.(*keptForm)
+		if kept != nil && kept.id == id && kept.path == pc.URL.Path && pc.Session.keptForms.CompareAndDelete(key, kept) {
+			return kept, nil
+		}
 	}
-	return kept, nil
+	return nil, Errorf("form: already submitted, or replaced by a newer one; check the result, and fill it in again if needed")
 }
 
 func (pc *Page) restoreKeptForm(id, confirmedBy string) error {

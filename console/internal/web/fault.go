@@ -109,6 +109,21 @@ func (pc *Page) RejectReason(reject *client.Reject) string {
 	return pc.inFormWords(pc.Localize(reject.InConsole()))
 }
 
+// RejectError returns the rejection of a record that was typed into a form, as an error of that form.
+func RejectError(reject *client.Reject) error { return pageError{rejection{reject}} }
+
+type rejection struct{ *client.Reject }
+
+func (r rejection) Error() string {
+	english, _ := r.InConsole()
+	return english
+}
+
+func (r rejection) Chinese() string {
+	_, chinese := r.InConsole()
+	return chinese
+}
+
 var ErrNoPartnerRecord = Errorf("id: record not found; records are deleted six months after they are closed")
 
 // RefusalText translates the reason why the network refused a command.

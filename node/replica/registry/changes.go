@@ -277,6 +277,7 @@ func (reader *changeReader) describeState(change *apiv1.ListingChange, listing *
 		change.CaseId = listing.Case.ID().String()
 	}
 	if !state.Terminal() {
+		change.Disputed = listing.Disputed()
 		return nil
 	}
 	cause, err := reader.endCause(listing, state)

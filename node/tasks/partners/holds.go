@@ -18,6 +18,7 @@ import (
 	"github.com/risknet/risknet/node/base/env"
 	"github.com/risknet/risknet/node/base/wire"
 	"github.com/risknet/risknet/node/tasks/messages"
+	"github.com/risknet/risknet/risk/mask"
 )
 
 // AskHold asks a partner to hold (not yet pay out) the money for a purchase order. The hold API is
@@ -39,7 +40,7 @@ func (s *Service) parseHoldRequest(ctx context.Context, req *apiv1.AskHoldReques
 		return nil, err
 	}
 	m = partner.NewHoldRequest(req)
-	m.From = s.Institution()
+	m.From, m.Words = s.Institution(), mask.Identifiers(m.Words, req.Merchant)
 	maskFreeText(m) // before any comparison, because stored messages are masked
 	m.MerchantTokens, err = s.requestedMerchant(ctx, req)
 	return m, err

@@ -300,7 +300,7 @@ func (line *holdLine) compareWithRequests(earlierHolds []*apiv1.Hold) error {
 // describes h with that field's value.
 func (line *holdLine) firstDifference(h *apiv1.Hold) (field string, request i18n.Text) {
 	amount := partner.Amount(h.Amount, h.Currency)
-	text, reference := client.MaskRequestText(line.request.Words, line.request.Reference)
+	text, reference := client.MaskRequestText(line.request)
 	isExtended := reference == "" && h.Reference != "" && h.State != partner.Asked // extended with `risknet hold extend`
 	switch {
 	case line.request.Amount != h.Amount || line.request.Currency != h.Currency:

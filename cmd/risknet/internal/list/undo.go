@@ -34,7 +34,7 @@ func newListUndoCommand() *cobra.Command {
 such as 51-57. You can copy it from the last line of the output of "risknet list import".
 
 The command lifts the listings that you added. It also restores listings that you changed or lifted
-in the last 7 days. If you extended an expiry date, the extension is not undone. A listing that was
+in the last 7 days. An extension is undone only if its earlier date was saved. A listing that was
 ended by a complaint, by the hub or by an erasure stays ended.
 
 The command first shows what it will do, and asks for confirmation. If it is interrupted, run it
