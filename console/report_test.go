@@ -92,8 +92,8 @@ func TestReportIsSentOnce(t *testing.T) {
 func TestOneIdentifierIsReportedWithoutFile(t *testing.T) {
 	web := openConsole(t, &fakeNode{}, "")
 	wantTexts(t, web.postReport(200, "", "", "kind", "ip", "value", "203.0.113.9", "code", "12"), "203.0.113.9</bdi>", "To be listed</dt><dd>1")
-	page := web.postReport(200, "", "", "kind", "ip", "value", "nowhere", "code", "12")
-	wantTexts(t, page, "Nothing can be reported", "is not an IP address")
+	page := web.postReport(400, "", "", "kind", "ip", "value", "nowhere", "code", "12")
+	wantTexts(t, page, `value="nowhere"`, "is not an IP address")
 }
 
 func TestInvalidReportFormKeepsInput(t *testing.T) {
