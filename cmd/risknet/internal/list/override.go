@@ -182,6 +182,7 @@ it when it comes back. Other institutions never receive it.`,
 	comment := cmd.Flags().String("comment", "", "reason for the exception; it is shown in decisions")
 	person := cmd.Flags().String("by", "", "your name; the node stores it beside the name in your certificate")
 	allowBroad := cmd.Flags().Bool("anybody", false, "also accept very broad values, such as qq.com or 0.0.0.0/0")
+	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation")
 	_ = cmd.MarkFlagRequired("kind")
 	_ = cmd.MarkFlagRequired("advice")
 	_ = cmd.MarkFlagRequired("comment")
@@ -213,7 +214,7 @@ it when it comes back. Other institutions never receive it.`,
 				return err
 			}
 			shared.NoteWarnings(cmd, plan.Warnings)
-			if err := cli.Confirm(cmd, !plan.NeedsConfirmation || !isAttended(false), "Replace the exception?"); err != nil {
+			if err := cli.Confirm(cmd, !plan.NeedsConfirmation || !isAttended(*yes), "Replace the exception?"); err != nil {
 				return err
 			}
 			list, err := plan.Apply(client.WithPerson(cmd.Context(), *person), c)
