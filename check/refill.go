@@ -85,7 +85,7 @@ func (r *Refill) Merge() error {
 	if r.feed != nil {
 		return nil
 	}
-	merged := r.live.TakeCopy()
+	merged := &CountersCopy{r.live, r.live.config.Dynamics.store.TakeRebuilt(r.live.config.Now().UnixMilli())}
 	defer merged.Done()
 	var portion []byte
 	for group := 0; ; {

@@ -205,7 +205,17 @@ func (t *totals) merge(other *totals) {
 			}
 		}
 	}
-	t.mergePaid(other)
+}
+
+// hasDayOf reports whether t has every payment of other's paid day, as far as buckets can tell.
+func (t *totals) hasDayOf(other *totals) bool {
+	first := dayWindow * bucketSlots
+	for i := first; i < first+bucketSlots; i++ {
+		if other.numbers[i] > t.numbers[i] || other.numbers[i] == t.numbers[i] && other.counts[i] > t.counts[i] {
+			return false
+		}
+	}
+	return other.paidDay == t.paidDay
 }
 
 // mergePaid takes the paid payments of a later day. Within a day it never lowers a sum, because other may be

@@ -26,11 +26,11 @@ func (lists copiedLists) add(e *recentPayment, clock *Payment) {
 }
 
 // mergeInto must follow each portion, before further payments are counted.
-func (lists copiedLists) mergeInto(s *Store, clock *Payment) {
+func (lists copiedLists) mergeInto(s *Store, clock *Payment, isRebuilt bool) {
 	for subject, list := range lists {
 		if list.idlePortions == 0 {
 			sh := s.lock(subject)
-			s.mergeBusy(sh, subject, &list.busySubject, clock)
+			s.mergeBusy(sh, subject, &list.busySubject, clock, isRebuilt)
 			sh.mu.Unlock()
 		}
 		if list.idlePortions++; list.idlePortions > maxIdlePortions {

@@ -19,6 +19,9 @@ const (
 // windowLengths follows [rules.WindowNames].
 var windowLengths = [rules.Windows]int64{minute, 10 * minute, hour, day, 7 * day, 30 * day}
 
+// dayWindow is the index of 24h among them.
+const dayWindow = 3
+
 // LongestWindow returns the length of the longest window whose bit is set, or 0.
 func LongestWindow(windows uint8) time.Duration {
 	return time.Duration(longestWindow(windows)) * time.Millisecond

@@ -71,8 +71,9 @@ func (s *Store) promote(sh *shard, subject uint64, p *Payment) *busySubject {
 	return s.touchBuckets(sh, b)
 }
 
-// mergeBusy merges buckets that may include the payments which the shard has of the subject.
-func (s *Store) mergeBusy(sh *shard, subject uint64, other *busySubject, p *Payment) {
+// mergeBusy merges buckets that may include the payments which the shard has of the subject. For isRebuilt, see
+// [Store.TakeRebuilt].
+func (s *Store) mergeBusy(sh *shard, subject uint64, other *busySubject, p *Payment, isRebuilt bool) {
 	b := s.touchBusy(sh, subject)
 	if b == nil {
 		clock := other.alignDay(*p)
@@ -83,7 +84,11 @@ func (s *Store) mergeBusy(sh *shard, subject uint64, other *busySubject, p *Paym
 		s.keepBusyBound(sh, subject, &other.totals, p)
 		return
 	}
+	keepsPaid := isRebuilt && b.hasDayOf(&other.totals)
 	b.merge(&other.totals)
+	if !keepsPaid {
+		b.mergePaid(&other.totals)
+	}
 	b.parties.merge(&other.parties)
 	s.fitMemory(sh, p)
 }

@@ -14,8 +14,9 @@ import (
 // copy twice changes nothing.
 type Restorer struct {
 	Loaded
-	store  *Store
-	isCopy bool
+	store     *Store
+	isCopy    bool
+	isRebuilt bool
 	// clock supplies the time, the windows and the start of a day.
 	clock  Payment
 	bounds timeBounds
@@ -51,6 +52,14 @@ func (s *Store) TakeCopy(now int64) *Restorer {
 	return r
 }
 
+// TakeRebuilt is like TakeCopy, for counters that were rebuilt from the stored decisions. These lack the declines and
+// retries that came after the history was read. So the store keeps what it knows about which of its payments are paid.
+func (s *Store) TakeRebuilt(now int64) *Restorer {
+	r := s.TakeCopy(now)
+	r.isRebuilt = true
+	return r
+}
+
 // SetTime tells a Restorer the node's time, and when a day begins.
 func (r *Restorer) SetTime(now int64, utcOffsetMinutes int16) {
 	r.clock.Now, r.clock.UTCOffsetMinutes = now, utcOffsetMinutes
@@ -77,7 +86,7 @@ func (r *Restorer) Add(portion []byte, savedAt int64) error {
 	for in.hasMore() {
 		r.addRecord(in, portionType, savedAt)
 	}
-	r.copiedLists.mergeInto(r.store, &r.clock)
+	r.copiedLists.mergeInto(r.store, &r.clock, r.isRebuilt)
 	if in.failed {
 		return errBadPortion
 	}
@@ -165,7 +174,7 @@ func (r *Restorer) addRecent(e *recentPayment) {
 		s.touchEntry(sh, b, known)
 	case known.isApproved() && !e.isApproved: // e is out of date
 	case r.isCopy && (known.isPaid() && !e.isPaid || known.amount < e.amount):
-		known.setState(known.isPaid() && e.isPaid, false)
+		known.setState(known.isPaid() && (e.isPaid || r.isRebuilt), false)
 		known.amount = max(known.amount, e.amount) // a later check has raised it
 		s.touchEntry(sh, b, known)
 	}
@@ -182,7 +191,7 @@ func (r *Restorer) addBusy(subject uint64, saved *busySubject) {
 		return
 	}
 	if r.isCopy {
-		s.mergeBusy(sh, subject, saved, &r.clock)
+		s.mergeBusy(sh, subject, saved, &r.clock, r.isRebuilt)
 		return
 	}
 	if sh.counts.find(subject).buckets() != nil { // a newer record was restored

@@ -418,7 +418,7 @@ func (s *Store) inherit(p *Payment) {
 		s.list(to, &payments[i], p)
 	}
 	if buckets != nil {
-		s.mergeBusy(to, p.Subject, buckets, p)
+		s.mergeBusy(to, p.Subject, buckets, p, false)
 	}
 }
 

@@ -12,7 +12,7 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-const dayWindow, monthWindow = 3, 5
+const monthWindow = 5
 
 // checkTables compares each shard's chains, pages and totals.
 func checkTables(t *testing.T, s *Store) {
