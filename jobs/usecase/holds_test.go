@@ -175,7 +175,7 @@ func (p holdParties) testEscrow(t *testing.T) {
 		"have just changed":           {Decision: escrow.End, Reason: "x", Seen: &whileEmpty.Withheld},
 		"a decision is required":      {Decision: escrow.Rekey, Reason: "x"},
 		"a reason for the decision":   {Decision: escrow.End, Reason: " "},
-		"a date is allowed only with": {Decision: escrow.Pay, Reason: "x", UntilMs: nextYear},
+		"escrow get a new date":       {Decision: escrow.Pay, Reason: "x", UntilMs: nextYear},
 		"the next decision date must": {Decision: escrow.Postpone, Reason: "x", UntilMs: nextYear},
 	} {
 		refused.EscrowID = record.Id

@@ -697,6 +697,27 @@ func TestAFutureDateOfRemovalKeepsARefusedEntryOfAnOwnList(t *testing.T) {
 	}
 }
 
+func TestARefusedRemovalKeepsTheLongestEntryOfAnOwnList(t *testing.T) {
+	t.Parallel()
+	l := newLister(t, startNetwork(t, 1), "hub")
+	apply := func(isSync bool, rows ...string) usecase.ImportResult {
+		request := l.file("own.csv", append([]string{"商户号,审核结果,移出日期"}, rows...)...)
+		request.Sync, request.Here, request.OnlyHere = isSync, new(risk.Deny), true
+		return l.apply(withVerdicts(request))
+	}
+	apply(false, "0102/A,,", "0102/C,,", "0102/D,,", "0102/B,,"+l.inDays(3))
+	apply(false, "0102/B,,"+l.inDays(20))
+	result := apply(true, "0102/A,,", "0102/C,,", "0102/D,,", "0102/B,不通过,"+l.inDays(3))
+
+	q := &client.Question{}
+	must(t, q.Set("payee.merchant", "0102/B"))
+	answer, err := l.c.Check(t.Context(), q)
+	must(t, err)
+	if left := time.UnixMilli(answer.Reasons[0].ExpiresAtMs).Sub(l.now); left < 20*24*time.Hour {
+		t.Errorf("the entry ends in %v, want 20 days or more; the error is %v", left, result.HeldBack)
+	}
+}
+
 func TestASyncOfAnOwnListKeepsOnlyTheRefusedEntry(t *testing.T) {
 	t.Parallel()
 	l := newLister(t, startNetwork(t, 1), "hub")

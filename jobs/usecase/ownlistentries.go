@@ -240,7 +240,7 @@ func (l *ownList) uncarriedEntries() (count int) {
 	return count
 }
 
-// Export shows each earlier entry once, as reported by the oldest import that has it.
+// Export shows each earlier entry once, as reported by the oldest import that has it, and with its latest expiry.
 func (l *ownList) Export(ctx context.Context, _ bool, visit func(*apiv1.Listing) error) (err error) {
 	imports := slices.DeleteFunc(l.earlierImports(), func(old *apiv1.OwnList) bool { return !l.canCompare(old) })
 	groups := make([][]*apiv1.OwnListGroup, len(imports))
@@ -249,6 +249,7 @@ func (l *ownList) Export(ctx context.Context, _ bool, visit func(*apiv1.Listing)
 			return err
 		}
 	}
+	longest := l.longestGroups(slices.Concat(groups...))
 	for i, old := range imports {
 		for _, group := range groups[i] {
 			for chunk := range slices.Chunk(group.Tokens, len(risk.Token{})) {
@@ -257,13 +258,27 @@ func (l *ownList) Export(ctx context.Context, _ bool, visit func(*apiv1.Listing)
 					continue
 				}
 				l.exported[token] = true
-				if err := visit(l.listingOf(token, group, old)); err != nil {
+				if err := visit(l.listingOf(token, longest[token], old)); err != nil {
 					return err
 				}
 			}
 		}
 	}
 	return nil
+}
+
+// longestGroups returns the group in which each token ends last. Even one import can have a token twice, because
+// it takes over the longer entries of the import that it replaces.
+func (l *ownList) longestGroups(groups []*apiv1.OwnListGroup) map[risk.Token]*apiv1.OwnListGroup {
+	longest := map[risk.Token]*apiv1.OwnListGroup{}
+	for _, group := range groups {
+		for chunk := range slices.Chunk(group.Tokens, len(risk.Token{})) {
+			if token := l.currentToken(risk.Token(chunk)); longest[token].GetExpiresAtMs() < group.ExpiresAtMs {
+				longest[token] = group
+			}
+		}
+	}
+	return longest
 }
 
 // groupsOf returns the groups of an import that are in force, and whose kind the file has.
