@@ -131,6 +131,21 @@ func TestEachCommandIsExplainedInBothLanguages(t *testing.T) {
 	}
 }
 
+func TestTheWarningsOfARuleSetAreTranslated(t *testing.T) {
+	sets := &apiv1.RuleSetsResponse{RuleSets: []*apiv1.RuleSet{{Version: 1}}}
+	explainer, err := explain.New(t.Context(), &testNetwork{sets: sets}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	effect, err := explainer.Command(t.Context(), &risk.Command{Params: &risk.ActivateRules{Version: 1}}, nil)
+	if err != nil || len(effect.Warnings) != 1 {
+		t.Fatalf("got %+v and the error %v, want one warning", effect, err)
+	}
+	if chinese := effect.Warnings[0].Chinese(); !strings.Contains(chinese, "static-code-limit") || !strings.Contains(chinese, "限额") {
+		t.Errorf("got %q", chinese)
+	}
+}
+
 func requireChinese(t *testing.T, texts ...explain.Text) {
 	t.Helper()
 	for _, text := range texts {

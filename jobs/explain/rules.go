@@ -188,7 +188,7 @@ func (e *Explainer) explainActivation(ctx context.Context, effect *Effect, sets 
 	effect.Set, effect.Trial = version, e.trialResult(program)
 	effect.addRuleSetReplacement(params, program.Name(), len(program.Rules()), sets.Active)
 	for _, w := range program.Warnings() {
-		effect.Warnings = append(effect.Warnings, i18n.Textf("rule %q: %s", w.Rule, w.Text))
+		effect.Warnings = append(effect.Warnings, i18n.Pair(w.String(), w.Chinese()))
 	}
 	network, err := e.node.Network(ctx)
 	if err != nil {
