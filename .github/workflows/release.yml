@@ -24,13 +24,13 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@v6
         with:
-          go-version: '1.26' # go.mod names the oldest patch release, which lacks security fixes
+          go-version: '1.27' # go.mod names the oldest patch release, which lacks security fixes
           check-latest: true
           cache: false
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
-          java-version: 17
+          java-version: 25
       - run: .ci/build-release "$GITHUB_REF_NAME"
       - uses: actions/upload-artifact@v6
         with:

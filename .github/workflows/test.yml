@@ -44,7 +44,7 @@ jobs:
     # The steps install Debian packages, and create mounts and network namespaces.
     # Test nodes outlive their parents, so an init process must reap them.
     container:
-      image: golang:1.26-bookworm
+      image: golang:1.27-bookworm
       options: --privileged --init
     steps:
       - uses: actions/checkout@v5
@@ -53,7 +53,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v5
         with:
-          node-version: 20
+          node-version: 26
       - name: Trust the checkout, which belongs to the runner's user
         run: git config --system --add safe.directory '*'
       - run: bash .ci/run ${{ matrix.step }}

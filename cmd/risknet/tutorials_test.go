@@ -114,7 +114,7 @@ func makeCloneDir(t *testing.T) string {
 			t.Fatal(err)
 		}
 	}
-	if err := os.WriteFile(filepath.Join(dir, "go.work"), fmt.Appendf(nil, "go 1.26.0\n\nuse %q\n", module), 0o644); err != nil {
+	if err := os.WriteFile(filepath.Join(dir, "go.work"), fmt.Appendf(nil, "go 1.27.0\n\nuse %q\n", module), 0o644); err != nil {
 		t.Fatal(err)
 	}
 	return dir

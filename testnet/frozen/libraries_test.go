@@ -61,7 +61,7 @@ func buildDrivers(t *testing.T, source string) map[string][]string {
 	const build = `
 		go build -trimpath -buildvcs=false -o driver ./examples/testdata/driver
 		mvn --batch-mode --quiet --file sdk/java/client/pom.xml -DoutputDirectory="$PWD/lib" \
-			org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies
+			org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies
 		javac -encoding UTF-8 -cp 'lib/*' -d classes examples/testdata/driver/Driver.java \
 			$(find sdk/java/client/src/main/java -name '*.java')`
 	cmd := exec.CommandContext(t.Context(), "bash", "-ec", build)
