@@ -59,7 +59,8 @@ func normaliseDomainName(raw string) (name string, labels uint8, err error) {
 		if len(raw) > maxUnicodeNameBytes {
 			return "", 0, errNameLong
 		}
-		if name, err = idnaProfile.ToASCII(raw); err != nil {
+		// Since Unicode 15.1, UTS 46 maps the capital sharp s to ß, but stored tokens were made from ss.
+		if name, err = idnaProfile.ToASCII(strings.ReplaceAll(raw, "ẞ", "ss")); err != nil {
 			return "", 0, errIDNA
 		}
 	}
