@@ -59,7 +59,7 @@ func normaliseDomainName(raw string) (name string, labels uint8, err error) {
 		if len(raw) > maxUnicodeNameBytes {
 			return "", 0, errNameLong
 		}
-		// Since Unicode 15.1, UTS 46 maps the capital sharp s to ß, but stored tokens were made from ss.
+		// Since Unicode 15.1, UTS 46 maps the capital sharp s to ß, but the earliest tokens have ss; see lowerSharpS.
 		if name, err = idnaProfile.ToASCII(strings.ReplaceAll(raw, "ẞ", "ss")); err != nil {
 			return "", 0, errIDNA
 		}

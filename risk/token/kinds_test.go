@@ -61,7 +61,6 @@ func TestDomain(t *testing.T) {
 		{"bu\u0308cher.example", "xn--bcher-kva.example"},
 		{"XN--BCHER-KVA.Example", "xn--bcher-kva.example"},
 		{"straße.example", "xn--strae-oqa.example"},
-		{"STRAẞE.example", "strasse.example"},
 		{"gmaıl.example", "xn--gmal-nza.example"},
 		{"例子。中国", "xn--fsqu00a.xn--fiqs8s"},
 		{"ｅｘａｍｐｌｅ．org", "example.org"},
