@@ -7,3 +7,8 @@ linters:
   exclusions:
     # Errors of Close, of removing files and of printing to a terminal.
     presets: [std-error-handling]
+    rules:
+      # S2 is part of the format of log entries and snapshots, so its successor cannot replace it.
+      - path: ^store/
+        linters: [staticcheck]
+        text: "SA1019: .*compress/s2"
