@@ -38,11 +38,12 @@ func (n *network) watch(t *testing.T, command ...string) *watcher {
 // waitForLine waits until the program prints the given line.
 func (w *watcher) waitForLine(t *testing.T, want string) {
 	t.Helper()
+	timeout := timeoutSignal()
 	for seen := []string{}; !slices.Contains(seen, want); {
 		select {
 		case line := <-w.lines:
 			seen = append(seen, line)
-		case <-timeoutSignal():
+		case <-timeout:
 			t.Fatalf("got lines %q, want %q", seen, want)
 		}
 	}

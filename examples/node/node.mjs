@@ -1,5 +1,7 @@
 // A connection to a node over gRPC, for check.mjs and alerts.mjs.
 import { existsSync, readFileSync, statSync } from 'node:fs'
+import { isIP } from 'node:net'
+import { checkServerIdentity } from 'node:tls'
 import { fileURLToPath } from 'node:url'
 import grpc from '@grpc/grpc-js'
 import protoLoader from '@grpc/proto-loader'
@@ -35,7 +37,12 @@ export class Node {
     if (written !== this.written) {
       const [ca, key, certificate] = ['ca.pem', 'tls.key', 'tls.pem'].map(file => readFileSync(`${this.tls}/${file}`))
       this.stub?.close()
-      this.stub = new services[this.service](this.address, grpc.credentials.createSsl(ca, key, certificate), options)
+      // gRPC sends the host as the TLS server name, and Node.js refuses an IP address there. So we send a
+      // placeholder, and still verify the certificate against the real host.
+      const host = this.address.replace(/:\d+$/, '').replace(/^\[|]$/g, '')
+      const credentials = grpc.credentials.createSsl(ca, key, certificate, { checkServerIdentity: (_, peer) => checkServerIdentity(host, peer) })
+      const serverName = { 'grpc.ssl_target_name_override': isIP(host) ? 'risknet.invalid' : host }
+      this.stub = new services[this.service](this.address, credentials, { ...options, ...serverName })
       this.written = written
     }
     return this.stub
