@@ -8,6 +8,10 @@
   </parent>
   <artifactId>risknet-spring-boot-starter</artifactId>
   <description>Properties, health and metrics of risknet for Spring Boot 2.7, 3 and 4.</description>
+  <properties>
+    <!-- An annotation processor describes the properties to IDEs, and the JDK runs none by default. -->
+    <maven.compiler.proc>full</maven.compiler.proc>
+  </properties>
   <dependencies>
     <dependency>
       <groupId>io.github.risknet</groupId>
