@@ -17,6 +17,9 @@ const (
 	fullEntryID = "inbox-full"
 	// floodSize is the number of entries of one kind, partner and day beyond which they count as a flood.
 	floodSize = MaxEntries / 10
+	// slowFloodSize is the same for one kind over any number of days. It is larger, because an ordinary backlog of
+	// open entries is worth more than closed ones.
+	slowFloodSize = MaxEntries / 2
 )
 
 // trim deletes the entries that have expired or exceed MaxEntries.
@@ -68,13 +71,14 @@ func (b *Box) removeExpired() (excess []*apiv1.InboxEntry) {
 
 // splitOffFloods returns both groups in the order of sortFloodsLast.
 func splitOffFloods(entries []*apiv1.InboxEntry) (others, floods []*apiv1.InboxEntry) {
-	counts := map[burst]int{}
+	counts, keptByKind := map[burst]int{}, map[string]int{}
 	for _, e := range sortFloodsLast(entries) {
 		day := burst{what: e.What, partner: e.Partner, period: e.AtMs / (24 * time.Hour).Milliseconds()}
-		if counts[day]++; counts[day] > floodSize {
+		if counts[day]++; counts[day] > floodSize || keptByKind[e.What] == slowFloodSize {
 			floods = append(floods, e)
 		} else {
 			others = append(others, e)
+			keptByKind[e.What]++
 		}
 	}
 	return others, floods

@@ -68,3 +68,30 @@ func TestClosedEntriesMakeWayForOrdinaryOpenOnes(t *testing.T) {
 		t.Errorf("%d entries are open, want %d", len(open), floodSize)
 	}
 }
+
+func TestSlowFloodDisplacesOnlyItself(t *testing.T) {
+	b := openTestBox(t)
+	newEvent := func(id, kind string) event {
+		return event{id: id, change: func(e *apiv1.InboxEntry) bool { e.What = kind; return true }}
+	}
+	requireNoError(t, b.putEvents(newEvent("closed", "hold_answered"), newEvent("open", "complaint_waits")))
+	_, err := b.Handle("closed", StateDone, "Li", "")
+	requireNoError(t, err)
+	const days, perDay = 14, floodSize - 500
+	for day := range days {
+		b.now = b.now.Add(24 * time.Hour)
+		var flood []event
+		for i := range perDay {
+			flood = append(flood, newEvent(fmt.Sprint("flood-", day, "-", i), "subject_listed"))
+		}
+		requireNoError(t, b.putEvents(flood...))
+	}
+	requireNoError(t, b.trim())
+	if closed, open := b.Get("closed"), b.Get("open"); closed.GetState() != StateDone || open.GetState() != StateNew {
+		t.Errorf("the closed entry is %v, and the open one is %v", closed, open)
+	}
+	wantDropped := days*perDay + 3 - MaxEntries
+	if e := b.Get(fullEntryID); int(e.GetCount()) != wantDropped || e.Reason != "subject_listed" {
+		t.Errorf("got %v, want a count of %d", e, wantDropped)
+	}
+}
