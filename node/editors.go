@@ -1,16 +1,20 @@
 package node
 
 import (
+	"context"
 	"slices"
 	"strings"
 	"unicode/utf8"
 
+	"github.com/risknet/risknet/api/escrow"
+	"github.com/risknet/risknet/api/partner"
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/problem"
 )
 
-// editorDoors change exceptions, own lists, own rules or the brake.
+// editorDoors take a person's decision, or may remove protection. Programs only report what they have seen or
+// done. See also isDecision.
 var editorDoors = []string{
 	apiv1.Brakes_SwitchBrake_FullMethodName,
 	apiv1.Overrides_PutOverride_FullMethodName,
@@ -20,6 +24,17 @@ var editorDoors = []string{
 	apiv1.OwnRules_ChangeOwnRules_FullMethodName,
 	apiv1.OwnLists_ImportOwnList_FullMethodName,
 	apiv1.OwnLists_UndoOwnList_FullMethodName,
+	apiv1.Holds_AskHold_FullMethodName,
+	apiv1.Holds_AskHolds_FullMethodName,
+	apiv1.Holds_ChangeHold_FullMethodName,
+	apiv1.Holds_AnswerHoldGroup_FullMethodName,
+	apiv1.Partners_SetAcceptance_FullMethodName,
+	apiv1.Escrows_StartEscrow_FullMethodName,
+	apiv1.Escrows_ChangeEscrow_FullMethodName,
+	apiv1.Escrows_ConfirmDeliveries_FullMethodName,
+	apiv1.Inbox_HandleEntry_FullMethodName,
+	apiv1.Links_AnswerLink_FullMethodName,
+	apiv1.Links_RefuseLink_FullMethodName,
 }
 
 // readerDoors make backups, or return payments that the caller has not named. See also isSearch.
@@ -36,6 +51,35 @@ var readerDoors = []string{
 func isSearch(request any) bool {
 	filter, ok := request.(*apiv1.ListDecisionsRequest)
 	return ok && (filter.TransactionId == "" || !utf8.ValidString(filter.TransactionId))
+}
+
+// isDecision reports whether a request needs an editor, although programs may use its door. For an answer to a
+// hold, this depends on the hold's state; see [partner.HoldState.IsDecision].
+func isDecision(request any) bool {
+	switch r := request.(type) {
+	case *apiv1.ChangeEscrowOrdersRequest: // a delivery or a removal releases the order's funds
+		return r.Change != escrow.PaidOut && r.Change != escrow.Returned && r.Change != escrow.Refunded
+	case *apiv1.AnswerWarningRequest:
+		return r.Answer != partner.Seen
+	case *apiv1.WatchSubjectsRequest:
+		return r.Anew
+	case *apiv1.WatchMerchantsRequest:
+		return r.Anew
+	case *apiv1.PassedToHubRequest:
+		return len(r.Drop) > 0
+	}
+	return false
+}
+
+// requireNameForRequest is like requireName, for the doors at which the request decides. None is a stream.
+func (a *access) requireNameForRequest(ctx context.Context, request any) error {
+	switch {
+	case isDecision(request):
+		return a.requireEditor(callerOf(ctx))
+	case isSearch(request):
+		return a.requireReader(callerOf(ctx))
+	}
+	return nil
 }
 
 // requireName rejects an authorized caller if the door is open only to other certificate names.
@@ -61,7 +105,7 @@ func (a *access) requireEditor(caller identity.Identity) error {
 	if len(editors) == 0 {
 		editors = a.defaultEditors()
 	}
-	return problem.Errorf("certificate: %q may not change exceptions or own rules on node %s; use an editor's certificate, or put `%s` into node.yaml on each of your nodes, and restart them",
+	return problem.Errorf("certificate: %q is not an editor on node %s, so it may not make this change; use an editor's certificate, or put `%s` into node.yaml on each of your nodes, and restart them",
 		caller.Name, a.cfg.Name, settingLine("editors", editors, caller.Name))
 }
 

@@ -1,10 +1,16 @@
 package node
 
 import (
+	"context"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/peer"
+	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
@@ -12,16 +18,107 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// A new method of these services is taken for a change, unless its name says that it reads.
-func TestOnlyEditorsChangeExceptionsAndOwnRules(t *testing.T) {
-	services := regexp.MustCompile(`\.(Overrides|OwnRules|OwnLists)/`)
-	reads := regexp.MustCompile(`/(Get|List|Export|Copy)`)
+// programDoors are the doors that a program may use, although their names do not say that they only read.
+// A person's decision belongs in editorDoors instead.
+var programDoors = []string{
+	// They change nothing.
+	"Cluster/NodeStatus", "Cluster/Status", "Commands/Absent", "Complaints/SealingKeys", "Health/Check", "Health/Watch",
+	"Alerts/WatchAlerts", "Escrows/WatchEscrowOrders", "Holds/WatchHolds", "Inbox/WatchInbox", "Warnings/WatchWarnings",
+	"Imports/JudgeImport", "Overrides/CopyOverrides", "Permits/CheckPermit", "ServerReflection/ServerReflectionInfo",
+	"Registry/CompareReports", "Registry/InstitutionCodes", "Registry/Institutions", "Registry/Lives", "Registry/Network",
+	"Registry/Policy", "Registry/Protections", "Registry/Revocations", "Registry/RuleSets", "Registry/RuleSource",
+	"Siblings/AwaitCopy", "Tokens/Keyring", doorRaw, doorRedis,
+	// Each method has its own door.
+	jsonMethods,
+	// They record what a program has seen or done.
+	"Checks/Check", "Checks/CheckBatch", "Checks/CheckStream", "Attestations/AddIdentityCheck", "Decisions/ReportOutcomes",
+	"Escrows/AddEscrowOrders", "Figures/KeepDays", "Imports/NoteImport", "Warnings/SendWarning",
+	// The request must be signed with a key, so a certificate is not enough.
+	"Commands/Submit", "Drafts/KeepDrafts", "Trials/AskMembers",
+	// The hub decides whether to open the complaint.
+	"Complaints/PassToHub",
+	// The node does the same without the call.
+	"Holds/WithdrawConcededHolds",
+	// Some requests need an editor; see isDecision.
+	"Complaints/PassedToHub", "Escrows/ChangeEscrowOrders", "Inbox/WatchSubjects", "Links/WatchMerchants",
+	"Warnings/AnswerWarning",
+	// Package partners decides by the state of the hold.
+	"Holds/AnswerHold",
+}
+
+func TestEachMethodThatChangesStateIsClassified(t *testing.T) {
+	reads := regexp.MustCompile(`^GET |/(Get|List|Find|Export|Count|Preview)`)
+	a := newTestNode(t).access
+	a.cfg.Editors = []string{"li"}
+	var open []string
+	for _, row := range permissions {
+		isOpen := slices.ContainsFunc(Roles, func(role string) bool {
+			caller := identity.Identity{Institution: a.creds.Identity.Institution, Role: role, Name: "prometheus"}
+			return role != identity.RoleNode && a.mayUse(caller, row.Door) == nil
+		})
+		if isOpen && !reads.MatchString(row.Door) && !slices.Contains(readerDoors, row.Door) {
+			open = append(open, row.Door[strings.LastIndex(row.Door, ".")+1:])
+		}
+	}
+	for _, door := range open {
+		if !slices.Contains(programDoors, door) {
+			t.Errorf("any certificate of the institution may call %s; add it to editorDoors or to programDoors", door)
+		}
+	}
+	for _, door := range programDoors {
+		if !slices.Contains(open, door) {
+			t.Errorf("%s is in programDoors, but a program may not call it", door)
+		}
+	}
+}
+
+func TestProgramsReportButDoNotDecide(t *testing.T) {
+	a := newTestNode(t).access
+	a.cfg.Editors = []string{"li"}
+	orders := func(change string) any { return &apiv1.ChangeEscrowOrdersRequest{Change: change} }
+	warning := func(answer string) any { return &apiv1.AnswerWarningRequest{Answer: answer} }
+	for _, c := range []struct {
+		method    string
+		reports   []any
+		decisions []any
+	}{
+		{"Escrows/ChangeEscrowOrders",
+			[]any{orders("paid_out"), orders("returned"), orders("refunded")},
+			[]any{orders("delivered"), orders("remove"), orders("a future change")}},
+		{"Warnings/AnswerWarning", []any{warning("seen")}, []any{warning("done"), warning("not_confirmed")}},
+		{"Inbox/WatchSubjects", []any{&apiv1.WatchSubjectsRequest{}}, []any{&apiv1.WatchSubjectsRequest{Anew: true}}},
+		{"Links/WatchMerchants", []any{&apiv1.WatchMerchantsRequest{}}, []any{&apiv1.WatchMerchantsRequest{Anew: true}}},
+		{"Complaints/PassedToHub", []any{&apiv1.PassedToHubRequest{}}, []any{&apiv1.PassedToHubRequest{Drop: []string{"1"}}}},
+	} {
+		call := func(name string, request any) error {
+			caller := identity.Identity{Institution: a.creds.Identity.Institution, Role: identity.RoleHub, Name: name}
+			ctx := peer.NewContext(t.Context(), &peer.Peer{AuthInfo: callerInfo{identity: caller}})
+			info := &grpc.UnaryServerInfo{FullMethod: "/risknet.v1." + c.method}
+			_, err := a.authorizeUnary(ctx, request, info, func(context.Context, any) (any, error) { return nil, nil })
+			return err
+		}
+		for _, request := range c.reports {
+			if err := call("payments", request); err != nil {
+				t.Errorf("%s {%v} by a program: %v", c.method, request, err)
+			}
+		}
+		for _, request := range c.decisions {
+			err := call("payments", request)
+			if status.Code(err) != codes.PermissionDenied || !strings.Contains(err.Error(), "editors: [li, payments]") {
+				t.Errorf("%s {%v} by a program: got %v, want a refusal with the line to add", c.method, request, err)
+			}
+			if err := call("li", request); err != nil {
+				t.Errorf("%s {%v} by an editor: %v", c.method, request, err)
+			}
+		}
+	}
+}
+
+func TestOnlyEditorsDecide(t *testing.T) {
 	a := newTestNode(t).access
 	own := a.creds.Identity.Institution
-	for _, row := range permissions {
-		if !services.MatchString(row.Door) {
-			continue
-		}
+	for _, door := range editorDoors {
+		row := byDoor[door]
 		for _, c := range []struct {
 			editors    []string
 			role, name string
@@ -38,7 +135,7 @@ func TestOnlyEditorsChangeExceptionsAndOwnRules(t *testing.T) {
 		} {
 			a.cfg.Editors = c.editors
 			err := a.mayUse(identity.Identity{Institution: own, Role: c.role, Name: c.name}, row.Door)
-			if (err == nil) != (c.isEditor || reads.MatchString(row.Door)) {
+			if (err == nil) != (c.isEditor && row.Extent(c.role) != scopeNone) {
 				t.Errorf("%s, %+v: %v", row.Door, c, err)
 			}
 			if a.mayUse(identity.Identity{Institution: "another", Role: c.role, Name: c.name}, row.Door) == nil {

@@ -228,6 +228,7 @@ func (n *Node) openPartners() (*partners.Service, error) {
 			}
 			return s.signer, nil
 		},
+		RequireEditor:    func(caller identity.Identity) error { return n.access.requireEditor(caller) }, // n.access is set later
 		IsLive:           func() bool { return !n.institution.answerUsage.IsAdvisoryOnly() },
 		IsClockConfirmed: func() bool { return n.ready() == nil }})
 }

@@ -36,8 +36,7 @@ import (
 //   - noderecords.go compares the certificates of other nodes with the node records, which are the
 //     ledger's list of nodes.
 //   - guests.go follows the stage and purposes of the institutions in the setting "serves".
-//   - editors.go limits changes to exceptions and own rules, backups, searches and the feed to named
-//     certificates.
+//   - editors.go limits people's decisions, backups, searches and the feed to named certificates.
 //   - revoked.go rejects revoked certificates on all ports.
 type access struct {
 	*base
@@ -425,10 +424,8 @@ func (a *access) authorizeUnary(ctx context.Context, req any, info *grpc.UnarySe
 	if err := a.authorize(ctx, info.FullMethod); err != nil {
 		return nil, err
 	}
-	if isSearch(req) {
-		if err := a.requireReader(callerOf(ctx)); err != nil {
-			return nil, wire.AddErrorDetails(rpcerror.From(err, problem.Forbidden))
-		}
+	if err := a.requireNameForRequest(ctx, req); err != nil {
+		return nil, wire.AddErrorDetails(rpcerror.From(err, problem.Forbidden))
 	}
 	out, err := next(ctx, req)
 	return out, wire.AddErrorDetails(err)

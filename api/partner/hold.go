@@ -120,6 +120,20 @@ func (h *HoldState) nextTask() string {
 	return ""
 }
 
+// IsDecision reports whether a message is a person's decision. The other messages are a settlement system's
+// responses to its tasks, and corrections that release no funds.
+func (h *HoldState) IsDecision(m *apiv1.PartnerMessage) bool {
+	switch m.What {
+	case Held:
+		return h.isHeld() && (m.Amount < h.Held || m.UntilMs < h.HeldUntilMs)
+	case Refused:
+		return h.isHeld() && h.nextTask() != ToExtend
+	case Released:
+		return h.nextTask() != ToRelease
+	}
+	return true
+}
+
 // ValidateHoldAllowed returns an error unless the holder has permission to hold the money from now
 // until the given time. The result is meaningful only at the holder, because the asker never sees
 // the holder's approvals.

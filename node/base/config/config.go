@@ -56,10 +56,10 @@ type Config struct {
 	// live, responses contain `"unenforced": true`. The command line shows this as `"enforced":
 	// false`. If the id is missing, the node raises an alarm. The node never sends the id to anyone.
 	Reporter string `yaml:"reporter"`
-	// Names of the certificates that may change exceptions, own lists, own rules and the brake, as passed to
-	// `risknet ca issue --name`. Set it on each of your nodes. It replaces the
-	// [default editors](../desk/exceptions.md): `profile`, `desk`, your institution's name and the
-	// hub's signers.
+	// Names of the certificates that may change exceptions, own lists, own rules and the brake, and decide on
+	// holds, escrows and tasks, as passed to `risknet ca issue --name`. Set it on each of your nodes. It
+	// replaces the [default editors](../desk/exceptions.md): `profile`, `desk`, your institution's name and
+	// the hub's signers.
 	Editors []string `yaml:"editors,omitempty"`
 	// Names of your institution's certificates that may read all its decisions and outcomes from this
 	// node, such as the certificate for [risknet-export](../integrate/warehouse.md). Like editors, they

@@ -48,9 +48,9 @@ log_key: log.key
 #reporter: ffeeddccbbaa99887766554433221100
 
 # Names of the certificates that may change exceptions, own lists, own rules and the
-# brake, as passed to risknet ca issue --name. Set it on each of your nodes. It replaces
-# the [default editors](../desk/exceptions.md): profile, desk, your institution's name and
-# the hub's signers.
+# brake, and decide on holds, escrows and tasks, as passed to risknet ca issue --name. Set
+# it on each of your nodes. It replaces the [default editors](../desk/exceptions.md):
+# profile, desk, your institution's name and the hub's signers.
 #editors: []
 
 # Names of your institution's certificates that may read all its decisions and outcomes

@@ -118,8 +118,15 @@ func (s *Service) addUnlessRepeated(ctx context.Context, id string, seenMessages
 		}
 		return nil, rpcerror.Errorf(problem.WrongState, "id: a colleague or %s has just changed the hold; its state is now %s, so review it again", s.viewHold(t).Partner, partner.StateLabel(state))
 	}
+	isDecision := hold.IsDecision(message) // before the validation applies the message
 	if err := s.validateHoldMessage(hold, message, len(t.Messages)); err != nil {
 		return nil, rpcerror.From(err, problem.Invalid)
+	}
+	// This comes last, so that a program whose answer is merely late is not told to become an editor.
+	if isDecision {
+		if err := s.RequireEditor(s.Caller(ctx)); err != nil {
+			return nil, rpcerror.From(err, problem.Forbidden)
+		}
 	}
 	return nil, s.signAndStore(message)
 }

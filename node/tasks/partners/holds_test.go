@@ -6,8 +6,12 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
 	"github.com/risknet/risknet/api/partner"
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/access/identity"
 )
 
 // A hold stops the payout for a purchase order, at the request of the payer's institution. A
@@ -242,6 +246,69 @@ func TestCursorOfAnotherNodeRestartsFromBeginning(t *testing.T) {
 		}
 		if restarted, _ := listAfter(next+1, newestFirst); !slices.Equal(restarted, first) {
 			t.Errorf("with another node's cursor: got %q, want %q", restarted, first)
+		}
+	}
+}
+
+func TestSettlementSystemAnswersOnlyItsTasks(t *testing.T) {
+	answerOf := func(member *testMember, name string) *apiv1.AnswerHoldRequest {
+		return map[string]*apiv1.AnswerHoldRequest{
+			"allow":   {Answer: partner.Allow},
+			"refuse":  {Answer: partner.Refused, Reason: "no_balance"},
+			"hold":    {Answer: partner.Held, Amount: 400, PaidBy: "acquirer", OrderAmount: 500},
+			"raise":   {Answer: partner.Held, Amount: 500, PaidBy: "acquirer", OrderAmount: 500},
+			"lower":   {Answer: partner.Held, Amount: 1, PaidBy: "acquirer", OrderAmount: 500},
+			"shorten": {Answer: partner.Held, Amount: 400, PaidBy: "acquirer", OrderAmount: 500, UntilMs: member.now.UnixMilli() + 1000},
+			"release": {Answer: partner.Released, Reason: "cleared"},
+			"return":  {Answer: partner.Returned},
+		}[name]
+	}
+	for _, c := range []struct{ history, accepted, refused string }{
+		{"", "refuse", "allow"},
+		{"allow", "hold refuse", ""},
+		{"allow hold", "hold raise", "lower shorten release return"},
+		{"allow hold extend", "", "allow refuse release"},
+		{"allow hold extend allow", "hold refuse", "lower shorten release"},
+		{"allow hold withdraw", "release", "return"},
+		{"allow hold withdraw release", "release", "return"},
+	} {
+		for _, name := range strings.Fields(c.accepted + " " + c.refused) {
+			member := newTestMember(t)
+			request := member.newMessage(1, "acquirer", partner.Ask)
+			member.deliverAs("acquirer", member.signAs("acquirer", request))
+			answer := func(caller, name string) error {
+				req := answerOf(member, name)
+				req.Id = request.About
+				_, err := member.AnswerHold(withCaller(t.Context(), identity.Identity{Institution: "member", Name: caller}), req)
+				return err
+			}
+			for step := range strings.FieldsSeq(c.history) {
+				member.now = member.now.Add(time.Minute)
+				if step == partner.Extend || step == partner.Withdraw {
+					m := member.newMessage(1, "acquirer", step)
+					if step == partner.Extend {
+						m.Reference, m.UntilMs = "court 7", member.now.Add(200*time.Hour).UnixMilli()
+					}
+					member.deliverAs("acquirer", member.signAs("acquirer", m))
+				} else if err := answer("Li", step); err != nil {
+					t.Fatalf("%s in %q: %v", step, c.history, err)
+				}
+			}
+			messagesBefore := len(member.messageStore.Thread(request.About, "member").Messages)
+			err := answer("settlement", name)
+			if slices.Contains(strings.Fields(c.accepted), name) {
+				if err != nil {
+					t.Errorf("%s after %q: %v", name, c.history, err)
+				}
+				continue
+			}
+			added := len(member.messageStore.Thread(request.About, "member").Messages) - messagesBefore
+			if status.Code(err) != codes.PermissionDenied || added != 0 {
+				t.Errorf("%s after %q: got %v and %d new messages, want a refusal", name, c.history, err, added)
+			}
+			if err := answer("Li", name); err != nil {
+				t.Errorf("%s after %q by an editor: %v", name, c.history, err)
+			}
 		}
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/risknet/risknet/api/partner"
 	"github.com/risknet/risknet/api/rpcerror"
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/problem/alarmkind"
 	"github.com/risknet/risknet/internal/sys/loop"
@@ -49,6 +50,8 @@ type Dependencies struct {
 	Signer func(origin string) (ledger.Signer, error)
 	// MembershipError returns an error if the institution has left the network.
 	MembershipError func() error
+	// RequireEditor returns an error unless the caller may take a person's decisions.
+	RequireEditor func(identity.Identity) error
 	// IsLive reports whether the hub has admitted the institution to live operation.
 	IsLive func() bool
 	// IsClockConfirmed reports whether other nodes have confirmed this node's clock.

@@ -56,6 +56,7 @@ func newTestMember(t *testing.T) *testMember {
 	}
 	if member.Service, err = Open(e, 1, Dependencies{State: fakeState{"net.example/log"}, Inbox: member.inbox,
 		Signer:          func(origin string) (ledger.Signer, error) { return ledger.NewSigner(origin, member.keys["member"]) },
+		RequireEditor:   refuseSettlement,
 		MembershipError: func() error { return nil }, IsLive: func() bool { return true }, IsClockConfirmed: func() bool { return true }}); err != nil {
 		t.Fatal(err)
 	}
@@ -65,6 +66,14 @@ func newTestMember(t *testing.T) *testMember {
 		}
 	})
 	return member
+}
+
+// refuseSettlement takes every caller for an editor, except the settlement system.
+func refuseSettlement(caller identity.Identity) error {
+	if caller.Name == "settlement" {
+		return errors.New("not an editor")
+	}
+	return nil
 }
 
 type callerKey struct{}
