@@ -9,38 +9,45 @@ import (
 // keysPerWord lets about 1% of the absent keys pass the filter. Each of them costs a read of the index.
 const keysPerWord = 5
 
+// keyFilter is a Bloom filter that has all bits of a key in one word.
+type keyFilter []uint64
+
+// bitsOf returns the word of a key, and its four bits in that word.
+func (f keyFilter) bitsOf(key uint64) (word *uint64, mask uint64) {
+	index, _ := bits.Mul64(key, uint64(len(f)))
+	mixed := (key ^ key>>32) * 0x9e3779b97f4a7c15
+	return &f[index], 1<<(mixed>>58) | 1<<(mixed>>52&63) | 1<<(mixed>>46&63) | 1<<(mixed>>40&63)
+}
+
+func (f keyFilter) add(key uint64) {
+	word, mask := f.bitsOf(key)
+	*word |= mask
+}
+
+func (f keyFilter) mayContain(key uint64) bool {
+	word, mask := f.bitsOf(key)
+	return *word&mask == mask
+}
+
 // indexDigest spares most reads of a sealed segment's index: an absent key needs none, and a present key one.
 type indexDigest struct {
-	filter   []uint64 // a Bloom filter of the keys
+	filter   keyFilter
 	lastKeys []uint64 // of each page
 }
 
 func readDigest(x *indexFile) (*indexDigest, error) {
-	d := &indexDigest{filter: make([]uint64, x.entries/keysPerWord+1)}
+	d := &indexDigest{filter: make(keyFilter, x.entries/keysPerWord+1)}
 	for number := range x.pages() {
 		page, err := x.read(number)
 		if err != nil {
 			return nil, err
 		}
 		for i := range page.len() {
-			word, mask := d.filterBits(page.key(i))
-			*word |= mask
+			d.filter.add(page.key(i))
 		}
 		d.lastKeys = append(d.lastKeys, page.key(page.len()-1))
 	}
 	return d, nil
-}
-
-// filterBits returns the word of a key, and its four bits in that word.
-func (d *indexDigest) filterBits(key uint64) (word *uint64, mask uint64) {
-	index, _ := bits.Mul64(key, uint64(len(d.filter)))
-	mixed := (key ^ key>>32) * 0x9e3779b97f4a7c15
-	return &d.filter[index], 1<<(mixed>>58) | 1<<(mixed>>52&63) | 1<<(mixed>>46&63) | 1<<(mixed>>40&63)
-}
-
-func (d *indexDigest) mayContain(key uint64) bool {
-	word, mask := d.filterBits(key)
-	return *word&mask == mask
 }
 
 // find is like [indexFile.find].
@@ -78,7 +85,7 @@ func (c *digestCache) load() *indexDigest {
 // rulesOut reports whether there is a digest, and the segment certainly lacks the key.
 func (c *digestCache) rulesOut(key uint64) bool {
 	digest := c.load()
-	return digest != nil && !digest.mayContain(key)
+	return digest != nil && !digest.filter.mayContain(key)
 }
 
 // recordSearch counts a search without a digest, and builds the digest when it is due.

@@ -39,6 +39,8 @@ type segmentFlags struct {
 	removed atomic.Bool // the log removed the file, so its absence is not an error
 	digests digestCache
 	traits  blockTraits
+	// secondKeys is nil for a segment that is old, or was sealed before Open.
+	secondKeys atomic.Pointer[sealedKeys]
 	// partialIndex is an index that was built despite read errors. It is never saved, so that the next
 	// start finds the skipped records if they are readable again.
 	partialIndex atomic.Pointer[index]

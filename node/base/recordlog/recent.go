@@ -45,7 +45,8 @@ func (l *Log) segmentsSince(from int64) []*segment {
 }
 
 // searchIndexes calls visit with the offsets of the records with a key, for each segment that overlaps a time range
-// and has any, newest first. If isSecond is set, it may skip the records that have the key in another place.
+// and has any, newest first. If isSecond is set, it may skip the records that have the key in another place,
+// and visit may get no files.
 func (l *Log) searchIndexes(
 	ctx context.Context, key uint64, isSecond bool, from, to int64, visit func(*segment, *segmentFiles, []uint32) (bool, error),
 ) error {
@@ -60,20 +61,24 @@ func (l *Log) searchIndexes(
 	if segments[0].number+recentSegments < newest { // reading the clock costs as much as searching a few segments
 		recentSince = l.opts.Now().Add(-recentPeriod).UnixMilli()
 	}
+	if isSecond {
+		prefetchSecond(segments, key)
+	}
 	return visitSegments(ctx, segments, from, to, func(s *segment) (bool, error) {
+		if isSecond {
+			if starts, isKnown := s.findSecond(key); len(starts) > 0 {
+				return visit(s, nil, starts)
+			} else if isKnown {
+				return true, nil
+			}
+		}
 		isRecent := s.number+recentSegments >= newest || s.newest >= recentSince
 		if isRecent && s.digests.rulesOut(key) {
 			return true, nil
 		}
 		files := l.borrowFiles(s)
 		defer l.returnFiles(files)
-		var starts []uint32
-		var err error
-		if isSecond && s.index != nil {
-			starts, err = s.index.secondKeys.find(key)
-		} else {
-			starts, err = l.findStarts(s, files, key, isRecent)
-		}
+		starts, err := l.findStarts(s, files, key, isRecent)
 		if err != nil || len(starts) == 0 {
 			return true, err
 		}

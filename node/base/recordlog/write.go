@@ -191,6 +191,9 @@ func (l *Log) seal() {
 	l.file = nil
 	sealedSegment := &segment{number: l.number, size: l.size, indexBytes: l.index.fileBytes(), summary: l.index.summary, segmentFlags: l.segmentFlags}
 	next := index{keyList: l.index.emptied(), secondKeys: l.index.secondKeys.emptied()}
+	if l.opts.MoreKeys != nil {
+		l.keepSecondKeys(sealedSegment)
+	}
 	l.mu.Lock()
 	l.sealed = append(slices.Clip(l.sealed), sealedSegment)
 	l.number, l.size, l.segmentFlags = l.number+1, 0, &segmentFlags{}
@@ -221,8 +224,12 @@ func (l *Log) maintain() {
 	if l.index.records > 0 && (l.size+l.index.fileBytes() >= l.segmentSizeLimit() || l.isOld()) {
 		l.seal()
 	}
+	recentSince := l.opts.Now().Add(-recentPeriod).UnixMilli()
 	for _, s := range l.sealed {
 		s.digests.freeIfIdle()
+		if s.newest < recentSince {
+			s.secondKeys.Store(nil)
+		}
 	}
 	l.closeIdleFiles()
 	cutoff := l.removalCutoff()
