@@ -58,11 +58,10 @@ func (e *encoder) writeText(field protowire.Number, s string) {
 }
 
 func (e *encoder) writeNumber(field protowire.Number, n uint64) {
-	if n == 0 {
-		return
+	if n != 0 {
+		data := binary.AppendUvarint(e.data, protowire.EncodeTag(field, protowire.VarintType))
+		e.data = binary.AppendUvarint(data, n)
 	}
-	e.writeTag(field, protowire.VarintType)
-	e.data = binary.AppendUvarint(e.data, n)
 }
 
 func (e *encoder) writeFlag(field protowire.Number, value bool) {

@@ -1,6 +1,9 @@
 package keepalive
 
-import "time"
+import (
+	"context"
+	"time"
+)
 
 // deadline is a connection's read or write deadline. Moving it updates a timer, so it is set 1% later than
 // necessary, and serves the following requests too. A timeout is thus never shorter than the server's.
@@ -15,5 +18,27 @@ func (d *deadline) start(now time.Time, timeout time.Duration) {
 	if left := d.at.Sub(now); left < timeout || left > longest {
 		d.at = now.Add(longest)
 		_ = d.set(d.at) // the next read or write reports a closed connection
+	}
+}
+
+// sharedContext saves each request a timer, like deadline. The requests of a connection have the same parent.
+type sharedContext struct {
+	ctx    context.Context
+	cancel context.CancelFunc
+	at     time.Time
+}
+
+func (c *sharedContext) until(parent context.Context, at time.Time) context.Context {
+	if !c.at.Equal(at) {
+		c.end()
+		c.at = at
+		c.ctx, c.cancel = context.WithDeadline(parent, at)
+	}
+	return c.ctx
+}
+
+func (c *sharedContext) end() {
+	if c.cancel != nil {
+		c.cancel()
 	}
 }

@@ -11,7 +11,7 @@
 //
 // The loop serves requests of up to 64 KiB. It differs from the server in two ways. A timeout can be up to 1%
 // longer. And a request runs to its end or to its Connect-Timeout-Ms even if the caller disconnects. Outcomes
-// can wait, so they end at the write timeout, after 40 seconds.
+// can wait, so they end at the write timeout of 40 seconds, or up to 1% earlier.
 //
 // FuzzLoopAnswersLikeAServer and TestFastJSONRouteAnswersAndCountsLikeTheOrdinaryOne compare the loop with
 // http.Server. FuzzReusedRequest compares lastrequest.go, which updates the previous request if only header

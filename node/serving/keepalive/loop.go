@@ -42,6 +42,7 @@ type loop struct {
 	isIdle   atomic.Bool // it waits for a request
 
 	readDeadline, writeDeadline deadline
+	waiting                     sharedContext // of the requests to WaitingPaths
 }
 
 func newLoop(d *dispatcher, taken net.Conn, in *bufio.Reader) *loop {
@@ -69,6 +70,7 @@ func (l *loop) run(first *http.Request) {
 			_ = l.conn.Close()
 		}
 	}()
+	defer l.waiting.end()
 	defer context.AfterFunc(l.returned.ctx, l.interruptIfIdle)()
 	for r := first.WithContext(first.Context()); l.answer(r) && l.awaitRequest(); {
 		if r = l.readSimpleRequest(first); r == nil {
@@ -89,9 +91,8 @@ func (l *loop) answer(r *http.Request) bool {
 	l.body = body{in: l.in, left: r.ContentLength}
 	r.Body = &l.body
 	if slices.Contains(l.WaitingPaths, r.RequestURI) {
-		ctx, cancel := context.WithTimeout(r.Context(), l.server.WriteTimeout)
-		defer cancel()
-		r = r.WithContext(ctx)
+		end := l.writeDeadline.at.Add(-l.server.WriteTimeout / 100) // leaves time to send the error
+		r = r.WithContext(l.waiting.until(r.Context(), end))
 	}
 	w := responsePool.Get().(*response)
 	defer w.release()
