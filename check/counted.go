@@ -53,19 +53,23 @@ func shareOf(s *Subject, best risk.Kind) roleShare {
 	return 0
 }
 
+// shareOfRole is shareOf for a subject of the check.
+func (w *workspace) shareOfRole(s *Subject) roleShare {
+	if s.Role == risk.RolePayee {
+		return shareOf(s, w.payeeParty.kind)
+	}
+	return shareOf(s, w.payerParty.kind)
+}
+
 // MayCountForRole reports whether the subject contributes to the counters of its role, if the check has no better one.
 func (s *Subject) MayCountForRole() bool { return shareOf(s, s.Kind) != 0 }
 
 // addCountedSubject adds a subject to w.countedSubjects, if a rule reads its facts.
-func (w *workspace) addCountedSubject(q *Query, i int, wants *rules.NeededFacts, payer, payee party, salt uint64) {
-	s := &q.Subjects[i]
+func (w *workspace) addCountedSubject(q *Query, i int, wants *rules.NeededFacts, salt uint64) {
+	s, payer, payee := &q.Subjects[i], w.payerParty, w.payeeParty
 	subject := countedSubject{subject: i, role: s.Role, kind: s.Kind, isForKind: wants.Kinds[s.Kind]}
-	switch {
-	case !wants.Roles[s.Role]:
-	case s.Role == risk.RolePayee:
-		subject.share = shareOf(s, payee.kind)
-	default:
-		subject.share = shareOf(s, payer.kind)
+	if wants.Roles[s.Role] {
+		subject.share = w.shareOfRole(s)
 	}
 	if subject.share == 0 && !subject.isForKind || w.countedHash(q, i) == 0 {
 		return

@@ -23,6 +23,8 @@ type declaredWorkspace struct {
 	event    declared.Event // without a subject
 	lines    prefetch.List
 
+	subjectEvent declared.Event // see eventOf
+
 	wasCounted uint32          // the subjects with which Query.FindEarlier has found the payment
 	isBehind   bool            // a counter that the check reads lacks payments
 	lacksNode  bool            // such a counter may lack those of a sibling that is down
@@ -109,9 +111,10 @@ func stateAfter(advice risk.Advice, isReleased bool) declared.State {
 	return state
 }
 
-// eventOf returns the event as one subject sees it.
-func (d *declaredWorkspace) eventOf(use *counterUse) declared.Event {
-	e := d.event
+// eventOf returns the event as one subject sees it, which is valid until the next call.
+func (d *declaredWorkspace) eventOf(use *counterUse) *declared.Event {
+	e := &d.subjectEvent
+	*e = d.event
 	e.Subject, e.Party = use.key, use.party
 	if d.wasCounted != 0 && use.subjects&^d.wasCounted != 0 { // the earlier check lacked this identifier
 		e.Earlier, e.State = 0, e.State&^declared.IsSettled
@@ -130,8 +133,7 @@ func (w *workspace) prepareDeclared(q *Query) {
 	w.describeEvent(q)
 	for i := range d.uses {
 		if store := d.counters[d.uses[i].counter].store; store != nil {
-			e := d.eventOf(&d.uses[i])
-			store.WarmHeads(&e, &d.lines)
+			store.WarmHeads(d.eventOf(&d.uses[i]), &d.lines)
 		}
 	}
 	d.lines.Flush()
@@ -179,11 +181,11 @@ func (w *workspace) readIdentifier(uses []counterUse) {
 	for i := range uses {
 		var part rules.Reading
 		e := d.eventOf(&uses[i])
-		more := c.store.Read(&e, &part)
+		more := c.store.Read(e, &part)
 		lost = declared.Lost{Count: lost.Count + more.Count, Amount: addCapped(lost.Amount, more.Amount)}
 		if c.rows != nil {
 			var rows rules.Reading
-			c.rows.Read(&e, &rows)
+			c.rows.Read(e, &rows)
 			part.Distinct += rows.Distinct // an identifier in both counts twice
 			addReading(&part, &rows)
 		}
@@ -298,8 +300,8 @@ func (w *workspace) applyEvent(q *Query, state declared.State, canChange func(*u
 				e.Earlier, e.EarlierSeen = state, e.Seen
 			}
 			if c.rows != nil {
-				q.File.addEvent(c.rows, &e)
-			} else if c.store.Apply(&e) && feed.HasFeed() {
+				q.File.addEvent(c.rows, e)
+			} else if c.store.Apply(e) && feed.HasFeed() {
 				feed.AddEvent(e.Encode(c.ID, d.salt != 0))
 			}
 		}

@@ -84,23 +84,15 @@ func (w *workspace) addUses(q *Query, index int) {
 	read := rules.Selector{Role: cmp.Or(c.ReadFor, c.By.Role), Kind: c.By.Kind}
 	for i := range q.Subjects {
 		s := &q.Subjects[i]
-		use := counterUse{counter: index, isRead: matches(s, read), isWritten: matches(s, c.By)}
-		if (use.isRead || use.isWritten) && (c.By.Kind != 0 || w.countsForRole(q, s)) {
+		isRead, isWritten := matches(s, read), matches(s, c.By)
+		if (isRead || isWritten) && (c.By.Kind != 0 || w.shareOfRole(s)&shareMoney != 0) {
 			own := parts
 			if own.first = i; own.distinct == i && c.Distinct.Kind == 0 { // a card's payers are not the card
 				own.distinct = w.findOne(q, c.Distinct, i)
 			}
-			w.addUse(q, use, own)
+			w.addUse(q, counterUse{counter: index, isRead: isRead, isWritten: isWritten}, own)
 		}
 	}
-}
-
-// countsForRole reports whether a subject identifies its party, or is the best that the check has.
-func (w *workspace) countsForRole(q *Query, s *Subject) bool {
-	if payment.StandingOf(s.Role, s.Kind) == payment.Identifying {
-		return true
-	}
-	return shareOf(s, w.findParty(q, s.Role).kind)&shareMoney != 0
 }
 
 // useParts has indexes of subjects; -1 for none.

@@ -66,7 +66,7 @@ func (w *workspace) setVelocity(q *Query) {
 	if changes := d.keyChanges.Load(); changes != nil {
 		w.addKeyChangeNote(q, changes, wants)
 	}
-	w.warmCounters(d.store)
+	w.warmCounters(d.store, counters.NoEnding)
 	w.takeTurn(q, wants)
 	w.identifyPayment()
 	if q.IsPast && q.FindEarlier != nil {
@@ -120,7 +120,7 @@ func (w *workspace) resetVelocity() {
 	w.declared.counters, w.declared.uses, w.declared.upper = w.declared.counters[:0], w.declared.uses[:0], w.declared.upper[:0]
 }
 
-func (w *workspace) warmCounters(store *counters.Store) {
+func (w *workspace) warmCounters(store *counters.Store, ending counters.Ending) {
 	hashes, keys, orders := make([]uint64, 0, counters.MaxWarmed), make([]uint64, 0, counters.MaxWarmed), make([]uint64, 0, 1)
 	for i := range min(len(w.countedSubjects), counters.MaxWarmed) {
 		s := &w.countedSubjects[i]
@@ -131,7 +131,13 @@ func (w *workspace) warmCounters(store *counters.Store) {
 	if w.attempt.Order != 0 {
 		orders = append(orders, w.attempt.Order)
 	}
-	store.Warm(hashes, keys, orders, w.payment.Windows != 0 || w.payment.ReadsToday)
+	use := counters.ToCount
+	if ending == counters.Approval {
+		use = counters.ToApprove
+	} else if w.payment.Windows != 0 || w.payment.ReadsToday {
+		use = counters.ToRead
+	}
+	store.Warm(hashes, keys, orders, use)
 }
 
 // readsCounters reports whether a program, which may be nil, reads the counters of a subject of the check.
@@ -193,11 +199,11 @@ func (w *workspace) findCountedSubjects(q *Query, wants *rules.NeededFacts) {
 		w.payment.At, w.payment.IsPast = q.Payment.Time, true
 	}
 	w.knownHashes = 0
-	payer, payee := w.findParty(q, risk.RolePayer), w.findParty(q, risk.RolePayee)
+	w.payerParty, w.payeeParty = w.findParty(q, risk.RolePayer), w.findParty(q, risk.RolePayee)
 	salt := w.checker.institutionSalt(q)
-	w.describeAttempt(q, payer, currency, salt)
+	w.describeAttempt(q, w.payerParty, currency, salt)
 	for i := range q.Subjects {
-		w.addCountedSubject(q, i, wants, payer, payee, salt)
+		w.addCountedSubject(q, i, wants, salt)
 	}
 	w.setKeys()
 }

@@ -15,19 +15,28 @@ const MaxWarmed = 16
 
 const lineBytes = 64
 
+// Use says what the caller of [Store.Warm] will do, and so which entries it needs.
+type Use uint8
+
+// The uses.
+const (
+	ToApprove Use = iota // needs only the payment in each subject's first block
+	ToCount              // also the habits, the buckets of a busy subject, and room for a payment
+	ToRead               // also the subjects' further blocks
+)
+
 // chainWalk follows the chains of one subject. The entries that it points to are being loaded.
 type chainWalk struct {
 	subject uint64
 	shard   *shard // locked
 	habit   *habit // nil at the end of its chain
 	block   *block // likewise
-
-	readsCounts bool // a read follows the chain beyond the subject's first block
+	use     Use
 }
 
 // Warm loads the entries for some subjects, keys and orders into the processor's cache. It changes no fact.
 // It holds several locks of shards, so it must not wait for one, and leaves out a subject whose shard is in use.
-func (s *Store) Warm(subjects, keys, orders []uint64, readsCounts bool) {
+func (s *Store) Warm(subjects, keys, orders []uint64, use Use) {
 	var lines prefetch.List
 	s.addLockLines(&lines, subjects, keys, orders)
 	lines.Flush()
@@ -36,10 +45,12 @@ func (s *Store) Warm(subjects, keys, orders []uint64, readsCounts bool) {
 	walks := buffer[:0]
 	for _, subject := range subjects {
 		if sh := s.shardOf(subject); sh.mu.TryLock() {
-			walks = append(walks, chainWalk{subject: subject, shard: sh, readsCounts: readsCounts})
-			prefetch.Add(&lines, sh.habits.head(subject))
+			walks = append(walks, chainWalk{subject: subject, shard: sh, use: use})
 			prefetch.Add(&lines, sh.counts.head(subject))
-			sh.habits.addChunkLines(&lines)
+			if use != ToApprove {
+				prefetch.Add(&lines, sh.habits.head(subject))
+				sh.habits.addChunkLines(&lines)
+			}
 		}
 	}
 	for _, key := range keys {
@@ -80,15 +91,22 @@ func (s *Store) addLockLines(lines *prefetch.List, subjects, keys, orders []uint
 }
 
 func (w *chainWalk) start(lines *prefetch.List) {
-	w.habit = w.shard.habits.addLines(lines, *w.shard.habits.head(w.subject))
-	if t := &w.shard.habits; w.habit == nil && t.length < t.capacity() {
-		t.addLines(lines, uint32(t.length+1)) // Add will put the new habit there
+	if t := &w.shard.habits; w.use != ToApprove {
+		w.habit = t.addLines(lines, *t.head(w.subject))
+		if w.habit == nil && t.length < t.capacity() {
+			t.addLines(lines, uint32(t.length+1)) // Add will put the new habit there
+		}
 	}
 	w.followBlock(lines, *w.shard.counts.head(w.subject))
 }
 
 func (w *chainWalk) followBlock(lines *prefetch.List, r blockRef) {
 	t := &w.shard.counts
+	if w.use == ToApprove && !r.isNil() && r.class() == busyClass {
+		w.block = t.pool.at(r)
+		prefetch.Add(lines, w.block)
+		return
+	}
 	w.block = t.addLines(lines, r)
 	if w.block == nil { // Add may take a new block
 		t.addLines(lines, t.free[smallestClass].first)
@@ -105,12 +123,14 @@ func (w *chainWalk) step(lines *prefetch.List) {
 	case b == nil:
 	case b.subject != w.subject:
 		w.followBlock(lines, b.next)
+	case w.use == ToApprove:
+		w.block = nil
 	default:
 		if b.class < largestClass && b.length == capacities[b.class] {
 			t.addLines(lines, t.free[b.class+1].first) // Add will move it there
 		}
 		w.block = nil
-		if w.readsCounts {
+		if w.use == ToRead {
 			w.block = t.addLines(lines, b.next)
 		}
 	}
@@ -127,7 +147,7 @@ func (s *Store) warmEvents(events []byte) {
 			orders = append(orders, byteOrder.Uint64(encoded[eventOrder:]))
 		}
 	}
-	s.Warm(subjects, keys, orders, false)
+	s.Warm(subjects, keys, orders, ToCount)
 }
 
 // warmChains loads the first two blocks of some chains.

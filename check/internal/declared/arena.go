@@ -53,7 +53,7 @@ func (a *arena[T]) next(capacity int) (place, bool) {
 func (a *arena[T]) take(capacity int) place {
 	p, hasRoom := a.next(capacity)
 	if !hasRoom {
-		a.grow(capacity + a.capacity()*(spareItemsPercent[T]()-100)/100)
+		a.grow(capacity + a.capacity()*(growthOf[T]().items-100)/100)
 		p, _ = a.next(capacity)
 	}
 	if first := a.freeList(capacity); first != nil && *first != 0 {

@@ -32,19 +32,19 @@ func (s *Store) Forecast(factor float64) int64 {
 	if unseen := once * (once - 1) / (2 * (twice + 1)); unseen > 0 {
 		subjects += unseen * -math.Expm1(-(factor-1)*once/unseen)
 	}
-	const headBytes = float64(unsafe.Sizeof(head{})) * spareHeadsPercent / 100
-	items := min(payments*factor, subjects*busyTiles) * roomFor[tile]()
+	bytes := roomFor[tile](subjects, min(payments*factor, subjects*busyTiles))
 	if s.hasTotals {
-		items = subjects * roomFor[total]()
+		bytes = roomFor[total](subjects, subjects)
 	}
 	if s.shape.HasDistinct {
-		items += subjects*headBytes + min(sightings*factor, subjects*4*sampleSize)*roomFor[sighting]()
+		bytes += roomFor[sighting](subjects, min(sightings*factor, subjects*4*sampleSize))
 	}
-	return int64(subjects*headBytes + items)
+	return int64(bytes)
 }
 
-// roomFor returns the bytes that an item takes after a rebuild.
-func roomFor[T any]() float64 {
+// roomFor returns the bytes that lists take after growing.
+func roomFor[T any](keys, items float64) float64 {
 	var item T
-	return float64(unsafe.Sizeof(item)) * float64(spareItemsPercent[T]()) / 100
+	g := growthOf[T]()
+	return (keys*float64(g.heads)*float64(unsafe.Sizeof(head{})) + items*float64(g.items)*float64(unsafe.Sizeof(item))) / 100
 }

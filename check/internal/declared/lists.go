@@ -21,19 +21,24 @@ type head struct {
 }
 
 const (
-	spareHeadsPercent = 175
-	minSpare          = 8
-	maxListLength     = math.MaxUint16 / 2
-	sampledHeads      = 32
+	rebuiltHeadsPercent = 175
+	minSpare            = 8
+	maxListLength       = math.MaxUint16 / 2
+	sampledHeads        = 32
 )
 
-// spareItemsPercent says how much room there is after growing. Less is slower, but it keeps a yearly limit
-// below 64 bytes for each identifier.
-func spareItemsPercent[T any]() int {
+// growth says how much room a table has, in percent of what it uses.
+type growth struct {
+	minHeads     int // with less, it grows
+	heads, items int // after growing
+}
+
+// growthOf gives totals less room. That is slower, but keeps a yearly limit below 64 bytes for each identifier.
+func growthOf[T any]() growth {
 	if _, isTotal := any((*T)(nil)).(*total); isTotal {
-		return 150
+		return growth{minHeads: 125, heads: 175, items: 150}
 	}
-	return 200
+	return growth{minHeads: 140, heads: 280, items: 200}
 }
 
 // home returns the first slot of a key. The key's low bits have chosen the shard.
@@ -93,7 +98,7 @@ func (l *lists[T]) makeRoom(key uint64, h *head, prune pruner[T]) *head {
 			return h
 		}
 	}
-	if h == nil || h.key == 0 && (l.used+1)*5 > len(l.heads)*4 {
+	if h == nil || h.key == 0 && (l.used+1)*growthOf[T]().minHeads > len(l.heads)*100 {
 		if !l.rebuildIfStale(prune) {
 			l.growHeads()
 		}
@@ -134,7 +139,7 @@ func (l *lists[T]) rebuildIfStale(prune pruner[T]) bool {
 // growHeads leaves the lists where they are.
 func (l *lists[T]) growHeads() {
 	old := l.heads
-	l.heads = make([]head, l.used*spareHeadsPercent/100+minSpare)
+	l.heads = make([]head, l.used*growthOf[T]().heads/100+minSpare)
 	for _, h := range old {
 		if h.key != 0 {
 			*l.find(h.key) = h
@@ -156,7 +161,7 @@ func (l *lists[T]) rebuild(newKeys int, prune pruner[T]) {
 	if *l = (lists[T]{used: keys}); keys+newKeys == 0 {
 		return
 	}
-	l.heads = make([]head, keys*spareHeadsPercent/100+minSpare)
+	l.heads = make([]head, keys*rebuiltHeadsPercent/100+minSpare)
 	l.items.grow(items * 5 / 4)
 	for _, h := range old.heads {
 		if h.length > 0 {

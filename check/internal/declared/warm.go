@@ -27,7 +27,10 @@ func (s *Store) WarmShard(subject uint64, lines *prefetch.List) {
 func (s *Store) WarmHeads(e *Event, lines *prefetch.List) {
 	sh := s.lock(e.Subject)
 	if places := sh.recent.placesOf(e.id()); places != nil {
-		lines.AddRange(unsafe.Pointer(&places[0]), int(probes/2*entryBytes))
+		if sh.recent.evictedUntil == 0 { // only a full table has long runs
+			places = places[:probes/2]
+		}
+		prefetch.AddSlice(lines, places)
 	}
 	if s.hasTotals {
 		sh.totals.warmHead(e.Subject, lines)
@@ -54,13 +57,15 @@ func (s *Store) WarmLists(subject uint64, lines *prefetch.List) {
 	sh.mu.Unlock()
 }
 
-// usualProbes is how many heads the search for a new key reads.
-const usualProbes = 5
+const (
+	usualProbes = 4 // how many heads the search for a new key reads
+	usualChunks = 4 // the newest chunks, which have nearly all items
+)
 
 func (l *lists[T]) warmHead(key uint64, lines *prefetch.List) {
 	if len(l.heads) > 0 {
 		lines.AddRange(unsafe.Pointer(&l.heads[l.home(key)]), usualProbes*int(unsafe.Sizeof(head{})))
-		lines.AddRange(unsafe.Pointer(unsafe.SliceData(l.items.chunks)), len(l.items.chunks)*int(unsafe.Sizeof(l.heads)))
+		prefetch.AddSlice(lines, l.items.chunks[max(0, len(l.items.chunks)-usualChunks):])
 	}
 }
 
@@ -71,16 +76,11 @@ func (l *lists[T]) warmList(key uint64, lines *prefetch.List) {
 		return
 	}
 	if h.key != 0 {
-		l.warmPlace(h.place, int(min(h.length+1, h.capacity)), lines)
+		prefetch.AddSlice(lines, l.items.at(h.place, int(min(h.length+1, h.capacity))))
 	}
 	if h.length == h.capacity {
 		if next, hasRoom := l.items.next(h.nextCapacity()); hasRoom {
-			l.warmPlace(next, int(h.length)+1, lines)
+			prefetch.AddSlice(lines, l.items.at(next, int(h.length)+1))
 		}
 	}
-}
-
-func (l *lists[T]) warmPlace(p place, length int, lines *prefetch.List) {
-	list := l.items.at(p, length)
-	lines.AddRange(unsafe.Pointer(&list[0]), length*int(unsafe.Sizeof(list[0])))
 }

@@ -9,7 +9,7 @@ import "unsafe"
 //go:noescape
 func line(address unsafe.Pointer)
 
-// lines is like line for an array of at least one address.
+// lines is like line for an array of at least one address, but loads them for writing.
 //
 //go:noescape
 func lines(addresses *uintptr, count int)

@@ -13,7 +13,7 @@ TEXT ·lines(SB), NOSPLIT, $0-16
 
 loop:
 	MOVQ (SI), AX
-	PREFETCHT0 (AX)
+	BYTE $0x0f; BYTE $0x0d; BYTE $0x08 // PREFETCHW (AX), which the assembler lacks
 	ADDQ $8, SI
 	DECQ CX
 	JNZ  loop

@@ -13,7 +13,7 @@ TEXT ·lines(SB), NOSPLIT, $0-16
 
 loop:
 	MOVD.P 8(R1), R0
-	PRFM (R0), PLDL1KEEP
+	PRFM (R0), PSTL1KEEP
 	SUB  $1, R2
 	CBNZ R2, loop
 	RET

@@ -20,6 +20,7 @@ func Slice[T any](s []T) {
 
 // List collects cache lines, and then loads them together. A prefetch does wait for the translation of its address,
 // which is slow in a virtual machine. Translations overlap only if no lock and little other work lies between them.
+// The lines are loaded for writing, or a lock would wait again until the other cores have dropped their copies.
 // The zero value is an empty list.
 type List struct {
 	count     int
@@ -28,6 +29,11 @@ type List struct {
 
 // Add adds the cache line that contains *p.
 func Add[T any](l *List, p *T) { l.add(uintptr(unsafe.Pointer(p))) }
+
+// AddSlice adds each cache line of s.
+func AddSlice[T any](l *List, s []T) {
+	l.AddRange(unsafe.Pointer(unsafe.SliceData(s)), len(s)*int(unsafe.Sizeof(s[0])))
+}
 
 // AddRange adds each cache line of some bytes.
 func (l *List) AddRange(start unsafe.Pointer, bytes int) {
