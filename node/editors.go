@@ -105,7 +105,7 @@ func (a *access) requireEditor(caller identity.Identity) error {
 	if len(editors) == 0 {
 		editors = a.defaultEditors()
 	}
-	return problem.Errorf("certificate: %q is not an editor on node %s, so it may not make this change; use an editor's certificate, or put `%s` into node.yaml on each of your nodes, and restart them",
+	return problem.Errorf("certificate: %q is not an editor on node %s, so it may not make this change; ask a risk officer, or use an editor's profile. To let this certificate release funds and change exceptions and rules, put `%s` into node.yaml on each of your nodes, and restart them",
 		caller.Name, a.cfg.Name, settingLine("editors", editors, caller.Name))
 }
 
@@ -118,7 +118,7 @@ func (a *access) requireReader(caller identity.Identity) error {
 	if slices.Contains(a.cfg.Editors, caller.Name) || slices.Contains(a.cfg.FeedReaders, caller.Name) {
 		return nil
 	}
-	return problem.Errorf("certificate: %q may not make backups or search decisions on node %s; use an editor's certificate, or put `%s` into node.yaml on each of your nodes, and restart them",
+	return problem.Errorf("certificate: %q may not make backups or search decisions on node %s; use an editor's profile. To let this certificate read all decisions, put `%s` into node.yaml on each of your nodes, and restart them",
 		caller.Name, a.cfg.Name, settingLine("feed_readers", a.cfg.FeedReaders, caller.Name))
 }
 

@@ -247,7 +247,7 @@ func (j inboxJSON) partnerText() string {
 	case j.What == "partner_resumed":
 		return cli.Tr("%s is no longer suspended", textform.OneLine(j.Partner))
 	case j.What == "holds_not_theirs":
-		return cli.Tr("%s has requested holds on %s not paid by its own customers", j.Partner, i18n.Count(int(j.Count), "order"))
+		return cli.Tr("%s has requested holds on %s unknown here or not paid by its own customers", j.Partner, i18n.Count(int(j.Count), "order"))
 	case j.Warning != "" && j.Count > 1:
 		return cli.Tr("%s, order %s and %d more", j.Partner, textform.OneLine(j.Order), j.Count-1)
 	case j.Warning != "":
