@@ -11,10 +11,11 @@ import (
 // Checker the history, as for [Checker.NewRecounter].
 //
 // A declared counter recognizes what it has, so it gets the payments directly. Built-in counters are rebuilt apart, and
-// then merged like the copy of a sibling.
+// then merged.
 type Refill struct {
 	*Checker
-	live *Checker
+	live    *Checker
+	rebuild *counters.Rebuild // nil before FollowLive
 
 	// These are only for [Checker.NewCrashRefill].
 	feed     *PaymentFeed
@@ -79,26 +80,27 @@ func (r *Refill) EndRecord() error {
 // Needed returns the facts that the refill counts.
 func (r *Refill) Needed() *rules.NeededFacts { return &r.Load().rules.periods[0].neededFacts }
 
+// HasBuiltIns reports whether the refill comes from [Checker.NewBuiltInRefill].
+func (r *Refill) HasBuiltIns() bool { return r.feed == nil && len(r.Needed().Counters) == 0 }
+
+// FollowLive makes Merge include what the node counts from now on. The history must then be read to its end. The caller
+// must call stop, even if it does not merge.
+func (r *Refill) FollowLive() (stop func()) {
+	r.rebuild = r.live.config.Dynamics.store.StartRebuild(r.config.Dynamics.store)
+	return r.rebuild.Done
+}
+
 // Merge gives the node the rebuilt built-in counters, and the attempts of the last day, so that their next checks
 // count once.
 func (r *Refill) Merge() error {
 	if r.feed != nil {
 		return nil
 	}
-	merged := &CountersCopy{r.live, r.live.config.Dynamics.store.TakeRebuilt(r.live.config.Now().UnixMilli())}
-	defer merged.Done()
-	var portion []byte
-	for group := 0; ; {
-		now := r.live.config.Now().UnixMilli()
-		if portion, group = r.config.Dynamics.AppendCopy(portion[:0], group, now); len(portion) > 0 {
-			if err := merged.Add(portion, now); err != nil {
-				return err
-			}
-		}
-		if group == 0 {
-			return nil
-		}
+	if r.rebuild == nil {
+		r.FollowLive()
 	}
+	now := func() int64 { return r.live.config.Now().UnixMilli() }
+	return r.rebuild.Merge(now, r.live.Load().ownPeriodAt(now()).utcOffsetMinutes)
 }
 
 // identifyInLive names a stored check as the node did, if the replay has not seen the payment's earlier checks.

@@ -12,6 +12,7 @@ func (s *Store) Approve(p *Payment) {
 	}
 	sh := s.lock(p.Subject)
 	defer sh.mu.Unlock()
+	s.noteLate(lateApproval, p)
 	earlier := s.findPayment(p)
 	old := p.countedAmount(&earlier)
 	single := p.withAmount(old)

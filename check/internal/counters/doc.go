@@ -46,6 +46,4 @@
 //     company, and otherwise as paying.
 //   - If two nodes both processed payments during a long network partition, habits and the counters of busy
 //     subjects keep only the data from the side that had more payments.
-//   - If a fill gives a busy subject its history, it loses that subject's payments of the moments between reading the
-//     history and merging it.
 package counters

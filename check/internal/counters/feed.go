@@ -256,6 +256,7 @@ func (s *Store) applyToAttempt(kind event, encoded []byte, now int64) {
 func (s *Store) applyAmount(p *Payment) {
 	sh := s.lock(p.Subject)
 	defer sh.mu.Unlock()
+	s.noteLate(eventAmount, p)
 	if earlier := s.findPayment(p); earlier.isCounted {
 		s.changeAmount(sh, p, &earlier, int64(p.Former))
 	}
@@ -269,6 +270,7 @@ func (s *Store) apply(kind event, p *Payment) {
 	s.inherit(p)
 	sh := s.lock(p.Subject)
 	defer sh.mu.Unlock()
+	s.noteLate(kind, p)
 	if kind == eventApproval {
 		s.approve(sh, p)
 		return

@@ -72,7 +72,7 @@ func (s *Store) promote(sh *shard, subject uint64, p *Payment) *busySubject {
 }
 
 // mergeBusy merges buckets that may include the payments which the shard has of the subject. For isRebuilt, see
-// [Store.TakeRebuilt].
+// [Rebuild.Merge].
 func (s *Store) mergeBusy(sh *shard, subject uint64, other *busySubject, p *Payment, isRebuilt bool) {
 	b := s.touchBusy(sh, subject)
 	if b == nil {

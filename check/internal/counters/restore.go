@@ -52,14 +52,6 @@ func (s *Store) TakeCopy(now int64) *Restorer {
 	return r
 }
 
-// TakeRebuilt is like TakeCopy, for counters that were rebuilt from the stored decisions. These lack the declines and
-// retries that came after the history was read. So the store keeps what it knows about which of its payments are paid.
-func (s *Store) TakeRebuilt(now int64) *Restorer {
-	r := s.TakeCopy(now)
-	r.isRebuilt = true
-	return r
-}
-
 // SetTime tells a Restorer the node's time, and when a day begins.
 func (r *Restorer) SetTime(now int64, utcOffsetMinutes int16) {
 	r.clock.Now, r.clock.UTCOffsetMinutes = now, utcOffsetMinutes

@@ -26,6 +26,7 @@ type Store struct {
 
 	clockBounds func(now int64) (earliest, latest int64) // may be nil
 	feed        atomic.Pointer[Feed]                     // nil without other nodes
+	rebuild     atomic.Pointer[Rebuild]                  // nil unless a fill is about to be merged
 	loads       atomic.Int32                             // Restorers that are not done
 	// lostEarlier is the time of the newest payment that a restore or a copy could not supply, for lack of memory here
 	// or at its source.
@@ -36,6 +37,7 @@ type Store struct {
 	rate       trafficRate
 	headMemory hugepages.Slab[blockRef]
 	resizing   sync.Mutex // for new tables in resized
+	rebuilding sync.Mutex // held while rebuild is set
 	uniqueKeys atomic.Uint64
 	turns      [turnLocks]sync.Mutex
 }
@@ -170,6 +172,7 @@ func (s *Store) Add(p *Payment) {
 	}
 	sh := s.lock(p.Subject)
 	defer sh.mu.Unlock()
+	s.noteLate(lateCheck, p)
 	earlier := s.findPayment(p)
 	if p.WasCounted && !earlier.isCounted {
 		// Outcomes may have changed its marks, which are forgotten. So the new answer changes nothing. An
@@ -320,6 +323,7 @@ func (s *Store) Correct(p *Payment, c Correction) {
 		single := p.withAmount(p.countedAmount(&earlier))
 		p = &single
 	}
+	s.noteLate(eventCorrection+event(c), p)
 	switch isNew := s.correct(sh, p, c); {
 	case isNew && c == NotDeclined:
 		s.feed.Load().appendNotDeclined(p)
