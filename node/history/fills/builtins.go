@@ -23,7 +23,8 @@ type series struct {
 type savedSeries struct {
 	check.CounterSeries
 	// RepeatFrom is the time from which to read the history again once all siblings answer, or 0. A sibling may have been
-	// down, or may have got the rule a little later.
+	// down, or may have got the rule a little later. In the latter case, a busy subject can still lack the sibling's
+	// payments of that moment, because the few seconds that are read again have fewer payments than its buckets.
 	RepeatFrom int64
 }
 

@@ -12,6 +12,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/node/base/env"
 	"github.com/risknet/risknet/node/history/answers"
 	"github.com/risknet/risknet/node/serving/checklog"
 	"github.com/risknet/risknet/node/serving/decisions"
@@ -23,6 +24,17 @@ const (
 	surveyTimeout = time.Second
 	// surveyedChecks tells a short history from a long one, which gets manyChecks of memory for its attempts.
 	surveyedChecks, manyChecks = 20 * checklog.ChecksPerMark, 1 << 20
+
+	// lateRecords allows for checks that are stored late, and for the clocks of siblings.
+	lateRecords = 5 * time.Second
+	// storingTime lets a check that has just been counted reach its log.
+	storingTime = 250 * time.Millisecond
+)
+
+// A fill is close to the present after a ShortPass over the newest history. It stops trying after MaxLongPasses.
+const (
+	ShortPass     = 5 * time.Second
+	MaxLongPasses = 10
 )
 
 // History is the merged history of the institution's nodes, with that of their guests. It can be replayed once.
@@ -98,7 +110,7 @@ func (h *History) Replay(ctx context.Context, job Replay) (done []risk.ID, err e
 	defer s.answers.Recorder.End(&search)
 	counters := h.newCounting(job, &search)
 	first := max(job.From, h.Oldest)
-	mergeHistories(ctx, h.nodes, &apiv1.ReadHistoryRequest{FromMs: max(0, job.From), ToMs: job.To}, func(node *nodeHistory, record *apiv1.HistoryRecord) bool {
+	visit := func(node *nodeHistory, record *apiv1.HistoryRecord) bool {
 		if err = throttle.step(); err == nil && throttle.steps%recordsPerStep == 0 {
 			s.answers.Recorder.End(&search) // it keeps files open
 			err = job.OnProgress(uint32(min(99, 100*max(0, record.AtMs-first)/max(1, s.Now().UnixMilli()-first))))
@@ -114,7 +126,27 @@ func (h *History) Replay(ctx context.Context, job Replay) (done []risk.ID, err e
 		})
 		err = job.Into.EndRecord()
 		return err == nil
-	})
+	}
+	from := max(0, job.From)
+	readUntil := func(to int64) {
+		if err == nil && from < to {
+			mergeHistories(ctx, h.nodes, &apiv1.ReadHistoryRequest{FromMs: from, ToMs: to}, visit)
+			from = to
+		}
+	}
+	if job.Into.HasBuiltIns() {
+		// The node can keep its changes only for a moment, so first get close to the present.
+		for range MaxLongPasses {
+			started := time.Now()
+			if readUntil(s.Now().Add(-lateRecords).UnixMilli()); time.Since(started) < ShortPass {
+				break
+			}
+		}
+		stop := job.Into.FollowLive()
+		defer stop()
+		env.Pause(ctx, storingTime)
+	}
+	readUntil(job.To)
 	if err = cmp.Or(err, ctx.Err()); err != nil {
 		return nil, err
 	}
