@@ -130,6 +130,8 @@ func newAuthorizationRecorder(checker *check.Checker) func(*apiv1.Decision, stri
 	return func(d *apiv1.Decision, result string, before payment.Counted) {
 		advice := readQuery(q, d)
 		switch q.Before = before; {
+		case result == decisions.Unverified:
+			checker.Correct(q, advice, check.Unverified)
 		case result == "declined":
 			checker.Correct(q, advice, check.Declined)
 		case d.Authorization().GetResult() == "declined" && !slices.ContainsFunc(d.Outcomes, isApproval):

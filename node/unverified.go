@@ -42,6 +42,9 @@ func (u unverifiedPayments) RecordFailure(ctx context.Context, named *check.Quer
 		for _, c := range p.Checks {
 			correctCounters(u.checker, c.Source, check.Unverified)
 		}
+		if u.stored.Archive != nil {
+			u.stored.Archive.StoreUnverified(p)
+		}
 		return nil
 	}
 	if !isComplete {

@@ -31,6 +31,7 @@
 //	findings.go           keeps findings with their payments; findingsearch.go finds them
 //	onlyfinding.go        accepts a finding without a stored decision
 //	corrections.go        applies an outcome to the counters
+//	unverified.go         stores failed identity checks, for filling counters
 //	walk.go               reads all decisions in a time range, to try out rules
 //	refused.go            reads refused payments, to count their outcomes
 //	advised.go            reads answers stricter than allow, to re-check them after a rule change

@@ -112,7 +112,7 @@ func (a *Archive) ReadHistory(req *apiv1.ReadHistoryRequest) (page *apiv1.Histor
 		isCheck := func(record []byte) bool { return mayBeCheckOf(nil, record) }
 		parts = []historyPart{{a.logs.Allowed, math.MaxInt64, isCheck}, {a.logs.Advised, math.MaxInt64, isCheck}}
 	}
-	parts = append(parts, historyPart{a.logs.Outcomes, math.MaxInt64, checklog.IsOutcome}, historyPart{a.logs.Findings, a.OutcomesSince(), checklog.IsOutcome})
+	parts = append(parts, historyPart{a.logs.Outcomes, math.MaxInt64, isOutcomeOrUnverified}, historyPart{a.logs.Findings, a.OutcomesSince(), checklog.IsOutcome})
 	page = &apiv1.HistoryPage{ToMs: req.ToMs}
 	for _, part := range parts {
 		if page.ToMs, err = part.findPageEnd(req.FromMs, page.ToMs); err != nil {

@@ -12,8 +12,8 @@ import (
 	"github.com/risknet/risknet/risk/token"
 )
 
-// The first byte of a record is its kind. Package checklog has 'c' and 'o', for checks and outcomes.
-// Unknown kinds come from newer releases and are ignored.
+// The first byte of a record is its kind. Package checklog has 'c' and 'o', for checks and outcomes, and
+// unverified.go has 'i'. Unknown kinds come from newer releases and are ignored.
 const (
 	kindDecision           = 'd' // a Decision of an earlier release
 	kindGap                = 'g' // a RecordingGap: From, To and Count as varints

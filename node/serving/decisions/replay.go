@@ -67,6 +67,10 @@ func NewReplay(institution string, from int64, needed *rules.NeededFacts, connec
 // Add processes the next record, and may keep it. If it is a check or a refund, Add passes it to count. If it is an
 // outcome, Add may call fetch, which returns a decision of the record's node with its outcomes, or nil.
 func (r *Replay) Add(record []byte, count func(*apiv1.Decision), fetch func(id, institution string) *apiv1.Decision) {
+	if isUnverified(record) {
+		r.addUnverified(record)
+		return
+	}
 	if o, institution := checklog.ReadOutcome(record); o != nil {
 		if institution = cmp.Or(institution, r.institution); r.WithGuests || institution == r.institution {
 			r.addOutcome(o, institution, fetch)
