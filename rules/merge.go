@@ -37,7 +37,7 @@ func merge(set, addition []byte, isOwn bool) (*Merged, error) {
 	if err != nil {
 		return nil, problem.Errorf("the existing rule set does not compile: %v", err)
 	}
-	addedSet, nodes, counters := readAddition(addition, target.set, isOwn)
+	addedSet, nodes, fields := readAddition(addition, target.set, isOwn)
 	if !isOwn {
 		addedSet.reader.refuseBrakeKeys()
 	}
@@ -45,7 +45,10 @@ func merge(set, addition []byte, isOwn bool) (*Merged, error) {
 		return nil, err
 	}
 	m := &Merged{Source: set}
-	if err := m.addCounters(target, addedSet, counters); err != nil {
+	if err := m.addFacts(fields["facts"]); err != nil {
+		return nil, err
+	}
+	if err := m.addCounters(target, addedSet, fields["counters"]); err != nil {
 		return nil, err
 	}
 	mergedRules := slices.Clone(target.Rules())
@@ -63,7 +66,7 @@ func merge(set, addition []byte, isOwn bool) (*Merged, error) {
 		}
 		newNodes[r.ID] = nodes[i]
 	}
-	if len(newNodes) == 0 && len(m.Counters) == 0 {
+	if len(newNodes) == 0 && bytes.Equal(m.Source, set) {
 		return m, nil
 	}
 	// Prefer addByLines, which leaves the other lines untouched. If the layout does not allow that,
@@ -100,9 +103,9 @@ func (s *Set) hasSettingsAndRules(other *Set, rules []*Rule) bool {
 	return s.Name == other.Name && s.UTCOffset == other.UTCOffset && s.OnError == other.OnError && slices.EqualFunc(s.Rules, rules, (*Rule).isEqual)
 }
 
-// readAddition parses the rules to add to target, and returns them with their YAML nodes. counters is the
-// addition's mapping of counters, or nil.
-func readAddition(source []byte, target *Set, isOwn bool) (set *Set, nodes []*yaml.Node, counters *yaml.Node) {
+// readAddition parses the rules to add to target, and returns them with their YAML nodes. top has the fields of an
+// addition that is a set.
+func readAddition(source []byte, target *Set, isOwn bool) (set *Set, nodes []*yaml.Node, top map[string]*yaml.Node) {
 	reader, root := newYAMLReader(source)
 	reader.isNewSource, reader.knownRules = true, target.Rules // apply the stricter checks of CompileNew
 	reader.isOwn = isOwn
@@ -119,20 +122,20 @@ func readAddition(source []byte, target *Set, isOwn bool) (set *Set, nodes []*ya
 		if isOwn {
 			keys = append(keys, "facts")
 		}
-		top := reader.fields(root, i18n.Textf("{yaml}the file"), keys...)
-		reader.requireSameFacts(top["facts"], target.Facts)
+		top = reader.fields(root, i18n.Textf("{yaml}the file"), keys...)
+		set.Facts = reader.addedFacts(top["facts"], target.Facts)
 		if list = reader.requiredField(top, root, "rules", "add at least one rule"); list == nil {
 			return set, nil, nil
 		}
 		set.Rules = reader.addedRules(list)
 		var added []*Counter
-		if counters = top["counters"]; counters != nil {
+		if counters := top["counters"]; counters != nil {
 			added = reader.counters(counters, target.UTCOffset)
 		}
 		reader.checkUTCOffset(root, top["utc_offset"], set, added)
 		isReplaced := func(c *Counter) bool { return findCounter(added, c.Name) != nil }
 		set.Counters = append(slices.DeleteFunc(slices.Clone(set.Counters), isReplaced), added...)
-		return set, list.Content, counters
+		return set, list.Content, top
 	}
 	set.Rules = reader.addedRules(list)
 	return set, list.Content, nil

@@ -11,6 +11,31 @@ import (
 
 // addCounters writes the new and changed counters of an addition into m.Source. added is their mapping, or nil.
 func (m *Merged) addCounters(target *Program, addition *Set, added *yaml.Node) error {
+	return m.editField("counters", added, func(list *yaml.Node) (isChanged bool, err error) {
+		for pair := range slices.Chunk(added.Content, 2) {
+			name := pair[0].Value
+			old := findCounter(target.set.Counters, name)
+			switch {
+			case old == nil:
+				list.Content = append(list.Content, pair...)
+			case old.ID == findCounter(addition.Counters, name).ID:
+				continue
+			default:
+				for _, r := range target.RulesReading(func(h History) bool { return h.Counter == old }) {
+					if !slices.Contains(ruleIDs(addition.Rules), r.ID) {
+						return false, problem.Errorf("%s%s is defined differently in the existing set, where rule %q reads it; give your counter another name", CounterPrefix, name, r.ID)
+					}
+				}
+				list.Content[indexOfKey(list, name)+1] = pair[1]
+			}
+			m.Counters = append(m.Counters, name)
+		}
+		return len(m.Counters) > 0, nil
+	})
+}
+
+// editField lets edit change a mapping at the top of m.Source, unless the addition has no such field.
+func (m *Merged) editField(name string, added *yaml.Node, edit func(list *yaml.Node) (isChanged bool, err error)) error {
 	if added == nil {
 		return nil
 	}
@@ -19,28 +44,11 @@ func (m *Merged) addCounters(target *Program, addition *Set, added *yaml.Node) e
 		return err
 	}
 	top := document.Content[0]
-	key, from, to := findOrAddCounters(top)
+	key, from, to := findOrAddField(top, name)
 	list := top.Content[key+1]
-	for pair := range slices.Chunk(added.Content, 2) {
-		name := pair[0].Value
-		old := findCounter(target.set.Counters, name)
-		switch {
-		case old == nil:
-			list.Content = append(list.Content, pair...)
-		case old.ID == findCounter(addition.Counters, name).ID:
-			continue
-		default:
-			for _, r := range target.RulesReading(func(h History) bool { return h.Counter == old }) {
-				if !slices.Contains(ruleIDs(addition.Rules), r.ID) {
-					return problem.Errorf("%s%s is defined differently in the existing set, where rule %q reads it; give your counter another name", CounterPrefix, name, r.ID)
-				}
-			}
-			list.Content[indexOfKey(list, name)+1] = pair[1]
-		}
-		m.Counters = append(m.Counters, name)
-	}
+	isChanged, err := edit(list)
 	switch {
-	case len(m.Counters) == 0:
+	case !isChanged:
 	case top.Style&yaml.FlowStyle != 0:
 		m.Source, err = encodeYAML(document)
 	default:
@@ -59,12 +67,12 @@ func indexOfKey(mapping *yaml.Node, key string) int {
 	return -1
 }
 
-// findOrAddCounters returns the position of the key "counters", and the lines from it to the next key. to is -1 for
+// findOrAddField returns the position of a key, and the lines from it to the next key. to is -1 for
 // the end of the file. A new key goes before the rules.
-func findOrAddCounters(top *yaml.Node) (key, from, to int) {
-	if key = indexOfKey(top, "counters"); key < 0 {
+func findOrAddField(top *yaml.Node, field string) (key, from, to int) {
+	if key = indexOfKey(top, field); key < 0 {
 		key = indexOfKey(top, "rules")
-		name := textNodes(top.Content[key], "counters")[0]
+		name := textNodes(top.Content[key], field)[0]
 		top.Content = slices.Insert(top.Content, key, name, &yaml.Node{Kind: yaml.MappingNode})
 	}
 	if to = -1; key+2 < len(top.Content) {

@@ -4,6 +4,8 @@ import (
 	"slices"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/risknet/risknet/risk"
 )
 
 // emptyOwnSet holds the default settings for an institution's first own rule.
@@ -14,7 +16,7 @@ rules: []
 
 // MergeOwn is like [Merge], for an institution's own set. An added rule runs in the phases pre and in
 // unless it names others, and needs its reasons in only one language. The result spells out these
-// defaults. Its ids lack [OwnPrefix].
+// defaults. Its ids lack [OwnPrefix]. It gets the facts that only the addition declares.
 //
 // The set is empty if the institution has none. An addition that is a whole set then keeps its
 // settings and facts.
@@ -86,23 +88,38 @@ func textNodes(at *yaml.Node, texts ...string) []*yaml.Node {
 	return nodes
 }
 
-// requireSameFacts records an error for each fact in n that the existing set lacks or declares
-// differently. A changed declaration would also change the existing rules. n may be nil.
-func (reader *yamlReader) requireSameFacts(n *yaml.Node, existing []*Declaration) {
+// addedFacts returns the existing declarations, followed by the new ones of n, which may be nil. It records an error
+// for a changed declaration, which would also change the existing rules.
+func (reader *yamlReader) addedFacts(n *yaml.Node, existing []*Declaration) []*Declaration {
 	if n == nil {
-		return
+		return existing
 	}
-	before := len(reader.problems)
+	all, before := slices.Clone(existing), len(reader.problems)
 	declarations := reader.declarations(n)
-	if len(reader.problems) > before {
-		return
-	}
+	isValid := len(reader.problems) == before
 	for _, d := range declarations {
-		isSame := func(other *Declaration) bool {
-			return d.Name == other.Name && d.Type() == other.Type() && d.Default() == other.Default() && d.IsRequired == other.IsRequired
-		}
-		if !slices.ContainsFunc(existing, isSame) {
-			reader.errorAt(n, "facts.%s is missing or different in your active set; declare it there, and publish that set with risknet rules publish --here", d.Name)
+		i := slices.IndexFunc(existing, func(other *Declaration) bool { return other.Name == d.Name })
+		if i < 0 {
+			all = append(all, d)
+		} else if old := existing[i]; isValid && (d.Type() != old.Type() || d.Default() != old.Default() || d.IsRequired != old.IsRequired) {
+			reader.errorAt(n, "facts.%s is declared differently in your active set; use that declaration, or change it there and publish that set with risknet rules publish --here", d.Name)
 		}
 	}
+	if len(all) > risk.MaxFacts {
+		reader.errorAt(n, "the set declares %d facts; at most %d are allowed", len(all), risk.MaxFacts)
+		return existing
+	}
+	return all
+}
+
+// addFacts writes the new declarations of an addition into m.Source. added is their mapping, or nil.
+func (m *Merged) addFacts(added *yaml.Node) error {
+	return m.editField("facts", added, func(list *yaml.Node) (isChanged bool, err error) {
+		for pair := range slices.Chunk(added.Content, 2) {
+			if indexOfKey(list, pair[0].Value) < 0 {
+				list.Content, isChanged = append(list.Content, pair...), true
+			}
+		}
+		return isChanged, nil
+	})
 }

@@ -2,6 +2,8 @@ package rules_test
 
 import (
 	"bytes"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -79,7 +81,7 @@ func TestMergeOwnReportsProblemsAtTheirLines(t *testing.T) {
 		{ruleWithoutReason + "reason: ' '", `4:9: rule "fast": reason.en must be text`},
 		{ruleWithoutReason + "reason: {de: Zu viele.}", `4:10: rule "fast": unknown field "de"`},
 		{"[]", "1:1: the file is empty"},
-		{strings.Replace(ownSetWithScore, "0..1000", "0..999", 1), "5:3: facts.score is missing or different"},
+		{strings.Replace(ownSetWithScore, "0..1000", "0..999", 1), "5:3: facts.score is declared differently"},
 	} {
 		if _, err := rules.MergeOwn([]byte(ownSetWithScore), []byte(test.addition)); err == nil || !strings.Contains(err.Error(), test.want) {
 			t.Errorf("%s\ngot %v, want %s", test.addition, err, test.want)
@@ -106,4 +108,47 @@ func FuzzMergeOwn(f *testing.F) {
 			}
 		}
 	})
+}
+
+func TestMergeOwnAddsEveryRuleOfTheBookWithItsFacts(t *testing.T) {
+	paths, _ := filepath.Glob("../examples/rules/book/*.yaml")
+	paths = slices.DeleteFunc(paths, func(path string) bool { return strings.HasSuffix(path, "_test.yaml") })
+	if len(paths) < 40 {
+		t.Fatalf("the book has %d rules", len(paths))
+	}
+	const rule = "{id: a, phase: in, when: payment.amount > 5, advice: deny, reason: {en: A., zh: 甲。}}"
+	const settings = "name: ours\non_error: {pre: deny, in: deny, post: observe}\n"
+	for _, path := range paths {
+		addition, err := os.ReadFile(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		alone, err := rules.CompileOwn(addition)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for existingFacts, set := range []string{settings + "rules:\n  - " + rule + "\n", settings + "rules: [" + rule + "]\n" + strings.Replace(scoreDeclaration, "score", "rank", 1)} {
+			merged, _ := mergeOwn(t, set, string(addition))
+			program, _ := rules.CompileOwn(merged.Source)
+			if got, want := len(program.Set().Facts), existingFacts+len(alone.Set().Facts); got != want {
+				t.Errorf("%s: got %d facts, want %d:\n%s", path, got, want, merged.Source)
+			}
+			if again, _ := mergeOwn(t, string(merged.Source), string(addition)); !bytes.Equal(again.Source, merged.Source) {
+				t.Errorf("%s: adding it again gives:\n%s", path, again.Source)
+			}
+		}
+	}
+}
+
+func TestMergeOwnAddsAFactAndACounterThatReadsIt(t *testing.T) {
+	const age = "  age: {type: 0..150, default: -1, meaning: {en: Age, zh: 年龄}}\n"
+	const addition = scoreDeclaration + age + `counters:
+  young: {by: payer, where: facts.age == 17, window: 1h}
+rules:
+  - {id: young, when: counters.young.count > 3, advice: deny, reason: Young.}
+`
+	merged, _ := mergeOwn(t, ownSetWithScore, addition)
+	if source := string(merged.Source); !strings.Contains(source, scoreDeclaration+age) || !strings.Contains(source, "# agreed in May") {
+		t.Errorf("got:\n%s", source)
+	}
 }
