@@ -214,6 +214,7 @@ The next import then reports suspended, disputed and capped subjects again, with
 		} else {
 			question = cli.Tr("{sentences}%s %s", question, cli.Tr("Subjects that were cleared under this key can then be reported again."))
 		}
+		cli.Note(cmd, "warning: where callers send tokens, declared counters lose the payments from before the rotation, so their limits start again; raw identifiers keep their counts while the old key stays in token_keys")
 		err = cli.Confirm(cmd, *yes, "%s", question)
 		if err != nil {
 			return err
