@@ -14,9 +14,23 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/internal/access/identity"
+	"github.com/risknet/risknet/node/serving/checklog"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/risk/payment"
 )
+
+// StoryCounters are the real counters of a story's node. They come from fill_test.go, because a fill imports this package.
+type StoryCounters interface {
+	// Connect is called after each start.
+	Connect(*Archive, *Recorder)
+	// Count returns what a stored check has read.
+	Count(*apiv1.Decision) string
+	// Fill gives the counters their history, and calls between before each record.
+	Fill(between func())
+}
+
+// EmptySource is for fill_test.go.
+type EmptySource = emptySource
 
 // storyNode records checks as a node does, and notes all that its outcomes tell the counters.
 type storyNode struct {
@@ -29,6 +43,7 @@ type storyNode struct {
 	query      *check.Query
 	checks     uint64
 	told       *[]string
+	counters   StoryCounters // may be nil
 }
 
 func newStoryNode(t *testing.T, number byte, tableBytes int, told *[]string) *storyNode {
@@ -51,6 +66,9 @@ func (n *storyNode) start(now int64) {
 		for _, d := range slices.Concat(approved, frauds) {
 			n.tell(d, len(approved))
 		}
+	}
+	if n.counters != nil {
+		n.counters.Connect(n.Archive, n.recorder)
 	}
 }
 
@@ -94,6 +112,15 @@ func (n *storyNode) check(c storyCheck) (id string) {
 	n.recorder.AssignID(&req, answer, new(IDText))
 	n.recorder.Record(&req, &identity.Identity{Institution: c.institution}, q, answer, c.advice == "allow")
 	n.checks++
+	if n.counters != nil {
+		n.tell(answer, n.counters.Count(&apiv1.Decision{
+			Id: answer.DecisionId, AtMs: n.now, Institution: c.institution, Answer: answer, Past: new(c.isPast), Subjects: checklog.SubjectsOf(q),
+			Payment: &apiv1.Payment{
+				TransactionId: c.payment.TransactionID, TimeMs: c.payment.Time, Amount: c.payment.Amount, Currency: c.payment.Currency,
+				Phase: c.payment.Phase.String(), Refund: c.payment.IsRefund,
+			},
+		}))
+	}
 	return answer.DecisionId
 }
 
@@ -122,13 +149,27 @@ func (n *storyNode) reportWith(sibling *storyNode, o *apiv1.PaymentOutcome) (isF
 
 func oneOf[T any](dice *rand.Rand, values ...T) T { return values[dice.IntN(len(values))] }
 
-// playStory returns the replies, what the counters were told, and all stored decisions with their outcomes.
-func playStory(t *testing.T, seed uint64, tableBytes int) (told []string, fromTable int) {
+// Story is the result of PlayStory.
+type Story struct {
+	// Told has the replies, what the counters were told, what checks read from them, and all stored decisions with their
+	// outcomes.
+	Told []string
+	// FromTable counts the outcomes whose checks were in the table, and DuringFill those of them that came during the fill.
+	FromTable, DuringFill int
+}
+
+// PlayStory plays random steps at two nodes. A third of the way in, the first node fills its counters.
+func PlayStory(t *testing.T, seed uint64, tableBytes int, newCounters func(now func() time.Time) StoryCounters) Story {
 	t.Helper()
+	var told []string
+	var story Story
 	dice := rand.New(rand.NewPCG(seed, 0))
 	nodes := []*storyNode{newStoryNode(t, 0, tableBytes, &told), newStoryNode(t, 1, tableBytes, &told)}
-	now, lastID := startTime, ""
-	for step := range 300 {
+	now, lastID, step, isFilling := startTime, "", 0, false
+	nodes[0].counters = newCounters(func() time.Time { return time.UnixMilli(now) })
+	nodes[0].counters.Connect(nodes[0].Archive, nodes[0].recorder)
+	playStep := func() {
+		step++
 		now += oneOf[int64](dice, 0, 1, 700, 700, 700, 90_000)
 		if dice.IntN(80) == 0 {
 			now += dayMillis + dice.Int64N(2*dayMillis)
@@ -148,7 +189,7 @@ func playStory(t *testing.T, seed uint64, tableBytes int) (told []string, fromTa
 		switch action := dice.IntN(100); {
 		case action < 60:
 			lastID = node.check(c)
-		case action < 61:
+		case action < 61 && !isFilling: // a crash would end the fill
 			node.flush()
 			node.check(c) // this one is lost
 			node.crash()
@@ -159,9 +200,20 @@ func playStory(t *testing.T, seed uint64, tableBytes int) (told []string, fromTa
 				o.Subjects = []*apiv1.Subject{{Kind: "merchant", Role: "payee", Tokens: []*apiv1.AskedToken{{Epoch: 3, Token: newToken(c.merchant)}}}}
 			}
 			if node.reportWith(nodes[1-at], o) {
-				fromTable++
+				story.FromTable++
 			}
 		}
+	}
+	for step < 100 {
+		playStep()
+	}
+	beforeFill := story.FromTable
+	isFilling = true
+	nodes[0].counters.Fill(playStep)
+	isFilling = false
+	story.DuringFill = story.FromTable - beforeFill
+	for step < 300 {
+		playStep()
 	}
 	for _, node := range nodes {
 		node.crash() // no table may hide an outcome from the comparison
@@ -171,27 +223,8 @@ func playStory(t *testing.T, seed uint64, tableBytes int) (told []string, fromTa
 			}
 		}
 	}
-	return told, fromTable
-}
-
-func TestTheTableAndTheSearchAgree(t *testing.T) {
-	t.Parallel()
-	fromTable := map[int]int{}
-	for seed := range uint64(3) {
-		want, _ := playStory(t, seed, 0)
-		for _, tableBytes := range []int{1 << 10, 1 << 20} { // the small table is full after a few checks
-			got, hits := playStory(t, seed, tableBytes)
-			fromTable[tableBytes] += hits
-			for i := range max(len(got), len(want)) {
-				if i >= min(len(got), len(want)) || got[i] != want[i] {
-					t.Fatalf("seed %d, %d bytes, event %d:\n%q\nthe search gives\n%q", seed, tableBytes, i, got[i:min(i+1, len(got))], want[i:min(i+1, len(want))])
-				}
-			}
-		}
-	}
-	if small, large := fromTable[1<<10], fromTable[1<<20]; small < 20 || large <= small {
-		t.Errorf("the small table has served %d outcomes, and the large one %d", small, large)
-	}
+	story.Told = told
+	return story
 }
 
 func TestAnApprovalReachesTheCheckFromBeforeACrash(t *testing.T) {
