@@ -76,10 +76,10 @@ type counter struct {
 	followed   []risk.ID         // the nodes whose gap this process has closed
 	task
 
-	neededBytes int64 // if it is too large
-	isUnsaved   bool  // its last save has failed
-	saveAt      time.Time
-	sweptAt     time.Time
+	excess    *excess // nil unless it was too large, and has not been filled since
+	isUnsaved bool    // its last save has failed
+	saveAt    time.Time
+	sweptAt   time.Time
 }
 
 // task is the state of the job for a counter.
@@ -236,6 +236,7 @@ func (k *Keeper) followDeclared(programs check.RulePrograms, areComplete bool) {
 	for _, c := range k.counters {
 		if len(k.counters) < count && c.Stage() == check.CounterTooLarge { // there may be room now
 			c.SetStage(check.CounterFilling)
+			c.excess = nil
 		}
 	}
 }

@@ -32,6 +32,17 @@ func rankOf(programs check.RulePrograms, id uint64) rank {
 	return unenforced
 }
 
+// excess describes a counter that was dropped.
+type excess struct {
+	bytes       int64 // its estimated size
+	neededBytes int64 // the dynamics.bytes for all counters
+	droppedAt   int64
+}
+
+// A dropped counter may fit once other payments are in its window. Only a fill can tell, so that is tried after an
+// eighth of the window, within these limits.
+const minRefillPause, maxRefillPause = day / 144, day
+
 // measured is a counter with its size.
 type measured struct {
 	*counter
@@ -69,7 +80,13 @@ func (k *Keeper) fitMemory() {
 	k.fitting.Lock()
 	defer k.fitting.Unlock()
 	list, total := k.measure()
-	if total <= k.budget || k.isStarting.Load() {
+	if k.isStarting.Load() {
+		return
+	}
+	// Leave some room, or the next payments would cause another sweep.
+	target := k.budget - k.budget/16
+	if total <= k.budget {
+		k.retryDropped(target - total)
 		return
 	}
 	for _, m := range list {
@@ -77,12 +94,12 @@ func (k *Keeper) fitMemory() {
 			m.Store().Sweep(k.now())
 		}
 	}
-	// Leave some room, or the next payments would cause another sweep.
-	target := k.budget - k.budget/16
 	list, total = k.measure()
 	for ; total > target && len(list) > 0 && (list[0].isFilling || list[0].rank < ofOwn); list = list[1:] {
 		k.drop(list[0], total)
-		total -= list[0].bytes
+		if total -= list[0].bytes; list[0].isFilling && total <= k.budget {
+			return
+		}
 	}
 	if total <= target {
 		return
@@ -99,15 +116,39 @@ func (k *Keeper) drop(m measured, total int64) {
 	if m.isFilling {
 		whole = m.bytes * 125 / int64(max(10, m.percent.Load()))
 	}
-	m.until, m.followed, m.neededBytes = nil, nil, check.BytesForDeclared(total-m.bytes+whole)
+	needed := check.BytesForDeclared(total - m.bytes + whole)
+	m.until, m.followed, m.excess = nil, nil, &excess{bytes: whole, neededBytes: needed, droppedAt: k.now()}
 	m.SetStage(check.CounterTooLarge)
 	m.SetFilledAt(0)
 	m.Clear()
 	m.percent.Store(0)
 	k.registry.ShareMemory()
-	name, needed := m.name(), m.neededBytes
+	name := m.name()
 	k.mu.Unlock()
 	// The alarm itself has no figure, because other institutions can read it.
 	k.env.Log.Warn("a declared counter does not fit into memory, so its rules are not in force; raise dynamics.bytes in node.yaml", "counter", name, "needed", needed)
 	k.refreshRules()
+}
+
+// retryDropped fills the most important dropped counter that may fit by now. Two fills could displace each other.
+func (k *Keeper) retryDropped(freeBytes int64) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	var best *counter
+	for _, c := range k.counters {
+		if c.Stage() == check.CounterFilling {
+			return
+		}
+		if c.Stage() != check.CounterTooLarge || c.rank == unwanted || !c.isDue() || freeBytes <= 0 {
+			continue
+		}
+		pause := min(max(c.definition.Window.Millis/8, minRefillPause), maxRefillPause)
+		mayFit := c.excess.bytes <= freeBytes || k.now()-c.excess.droppedAt >= pause
+		if mayFit && (best == nil || c.rank > best.rank) {
+			best = c
+		}
+	}
+	if best != nil {
+		best.SetStage(check.CounterFilling)
+	}
 }

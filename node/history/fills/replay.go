@@ -15,8 +15,6 @@ import (
 // A new counter first follows the history until it is close to the present, and only then counts live checks. So it gets
 // nearly all payments in the order of time, and needs to recognize only a few seconds of them twice.
 const (
-	shortPass     = 5 * time.Second
-	maxLongPasses = 10
 	// maxOverlap is how far a replay goes on after live counting has begun.
 	maxOverlap = int64(60_000)
 	// contextMillis before an old gap are read for the first checks of its payments.
@@ -46,7 +44,7 @@ func (k *Keeper) fill(ctx context.Context, group []*counter) {
 		k.mu.Lock()
 		group = slices.DeleteFunc(group, func(c *counter) bool { return !k.isWanted(c) })
 		for _, c := range group {
-			if isStopped(c) && (time.Since(started) < shortPass || passes >= maxLongPasses) {
+			if isStopped(c) && (time.Since(started) < trials.ShortPass || passes >= trials.MaxLongPasses) {
 				c.SetCountingSince(k.now())
 			}
 		}
@@ -198,7 +196,7 @@ func (k *Keeper) finish(group []*counter) {
 		k.mu.Lock()
 		if k.follow(c); k.isWanted(c) && stage != check.CounterReady {
 			c.SetStage(check.CounterReady)
-			hasChanged = true
+			c.excess, hasChanged = nil, true
 		}
 		k.mu.Unlock()
 	}

@@ -29,11 +29,11 @@ func (k *Keeper) Status() *apiv1.CounterFills {
 		}
 		fill := &apiv1.CounterFill{Name: c.name(), State: apiv1.CounterFilling, Percent: c.percent.Load(), Bytes: c.Store().Bytes()}
 		fill.HistoryMs = min(c.definition.Window.Millis, max(0, now-c.Store().Since(0)))
-		switch c.Stage() {
-		case check.CounterReady:
+		switch {
+		case c.Stage() == check.CounterReady:
 			fill.State, fill.Percent = apiv1.CounterReady, 100
-		case check.CounterTooLarge:
-			fill.State, fill.Bytes = apiv1.CounterTooLarge, c.neededBytes
+		case c.excess != nil:
+			fill.State, fill.Bytes = apiv1.CounterTooLarge, c.excess.neededBytes
 		}
 		fills.Counters = append(fills.Counters, fill)
 	}
@@ -46,13 +46,13 @@ func (k *Keeper) Status() *apiv1.CounterFills {
 	return fills
 }
 
-// Alarm returns an error while a counter does not fit. It reveals neither own rules nor the number of payments.
+// Alarm returns an error while a counter does not fit, also while that is tried again. It reveals neither own rules nor
+// the number of payments.
 func (k *Keeper) Alarm() error {
-	if k.registry == nil {
-		return nil
-	}
-	for _, c := range k.registry.All() {
-		if c.Stage() == check.CounterTooLarge {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	for _, c := range k.counters {
+		if c.excess != nil {
 			return alarmkind.CounterTooLarge.Errorf("a declared counter does not fit into memory, so its rules are not in force; set dynamics.bytes in node.yaml to the value that risknet status names")
 		}
 	}
