@@ -43,12 +43,18 @@ func startHabitNetwork(t *testing.T) *habitNetwork { return startCountingNetwork
 func startCountingNetwork(t *testing.T, rules string) *habitNetwork {
 	t.Helper()
 	t.Parallel()
+	return startSizedNetwork(t, rules, 64<<20) // no repeated check is forgotten
+}
+
+// startSizedNetwork takes dynamics.bytes.
+func startSizedNetwork(t *testing.T, rules string, counterBytes int64) *habitNetwork {
+	t.Helper()
 	n := &habitNetwork{network: &network{t: t, ctx: await.Context(t)}, clients: map[[2]string]*client.Client{}}
 	now := func() time.Time { return time.Now().Add(time.Duration(n.clockOffset.Load())) }
 	var err error
 	n.Local, err = NewLocal(n.ctx, Options{
 		Dir: quicktests.Dir(t), Nodes: 2, Voters: 1, Institutions: []string{"hub", "hub"}, Rules: []byte(rules), Now: time.Now(),
-		Tune:        func(cfg *config.Config) { cfg.Dynamics.Bytes = 64 << 20 }, // no repeated check is forgotten
+		Tune:        func(cfg *config.Config) { cfg.Dynamics.Bytes = counterBytes },
 		Environment: func(string) node.Environment { return node.Environment{Now: now} },
 	}, slog.New(slog.DiscardHandler))
 	t.Cleanup(func() {
