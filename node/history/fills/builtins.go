@@ -110,6 +110,7 @@ func (k *Keeper) fillBuiltIns(ctx context.Context, programs []*rules.Program, gr
 	nodes := len(k.nodes)
 	for _, s := range group {
 		job.From = min(job.From, s.firstNeeded(started))
+		job.IsUrgent = job.IsUrgent || nodes == 1 && s.isFilled(started) // the node has started without its counters
 	}
 	k.mu.Unlock()
 	var done int

@@ -55,6 +55,8 @@ type Replay struct {
 	From, To int64
 	// OutcomesFrom is the time of the oldest check whose authorization matters. It may precede From.
 	OutcomesFrom int64
+	// IsUrgent says that rules are in force without this history. The replay then waits for no check to be stored.
+	IsUrgent bool
 	// OnRecord, if not nil, is called before each record.
 	OnRecord func(node risk.ID, at int64)
 	// OnProgress is called from time to time. An error ends the replay.
@@ -144,7 +146,9 @@ func (h *History) Replay(ctx context.Context, job Replay) (done []risk.ID, err e
 		}
 		stop := job.Into.FollowLive()
 		defer stop()
-		env.Pause(ctx, storingTime)
+		if !job.IsUrgent {
+			env.Pause(ctx, storingTime)
+		}
 	}
 	readUntil(job.To)
 	if err = cmp.Or(err, ctx.Err()); err != nil {
