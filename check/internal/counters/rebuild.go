@@ -100,9 +100,12 @@ func (r *Rebuild) Merge(now func() int64, utcOffsetMinutes int16) error {
 		}
 		return nil
 	}
-	// The tables of payments go first, because a sibling's event may arrive after its stored decision.
-	tablesStart := r.rebuilt.firstGroups[ofAttempts]
-	if err := load(tablesStart, r.rebuilt.GroupCount()); err != nil {
+	// The tables of payments are slow to copy. They go first only if a sibling's event can arrive after its stored decision.
+	early := r.rebuilt.GroupCount()
+	if r.live.HasFeed() {
+		early = r.rebuilt.firstGroups[ofAttempts]
+	}
+	if err := load(early, r.rebuilt.GroupCount()); err != nil {
 		return err
 	}
 	for _, subject := range slices.Concat(r.rebuilt.busySubjects(), r.live.busySubjects()) {
@@ -110,7 +113,7 @@ func (r *Rebuild) Merge(now func() int64, utcOffsetMinutes int16) error {
 		r.mergeBusy(subject, loader)
 	}
 	r.Done()
-	return load(0, tablesStart)
+	return load(0, early)
 }
 
 func (s *Store) busySubjects() (subjects []uint64) {
