@@ -8,6 +8,7 @@ import (
 	"hash/crc32"
 	"io"
 	"maps"
+	"math"
 	"unsafe"
 
 	"github.com/risknet/risknet/rules"
@@ -128,6 +129,9 @@ func (sh *shard) read(data []byte) bool {
 	sh.recent.floor, sh.recent.evictedUntil = times[0], times[1]
 	n := len(sh.recent.entries)
 	ok := (n == 0 || n >= minEntries) && readLists(&data, &sh.tiles) && readLists(&data, &sh.totals) && readLists(&data, &sh.sightings)
+	if ok {
+		sh.recent.resize(n, math.MinInt64, n) // so that the places of the entries are no part of the format
+	}
 	for ok && len(data) > 0 {
 		var cells []bound
 		if ok = readTable(&data, &times) && len(times) == 1 && readTable(&data, &cells) && len(cells) > 0; ok {

@@ -5,9 +5,9 @@ import (
 	"unsafe"
 )
 
-// recent holds the entries of the last day's payments. An entry takes the first free one of the probes places from its
-// home. The table grows up to a limit, and then replaces the oldest of those places. So an entry is missing only if
-// its places have newer ones, or if it is from before the floor.
+// recent holds the entries of the last day's payments. An entry takes the first free place of its bucket. The table
+// grows up to a limit, and then replaces the oldest entry of a full bucket. Buckets do not overlap, so an entry is
+// missing only if all its places have newer ones, or if it is from before the floor.
 type recent struct {
 	entries      []entry
 	floor        int64
@@ -15,7 +15,8 @@ type recent struct {
 }
 
 const (
-	// probes lets the table get about a third full before it grows. More would slow down a full table.
+	// probes is the size of a bucket. It lets the table get about a fifth full before it grows. More would slow down a
+	// full table.
 	probes     = 8
 	minEntries = probes
 	entryBytes = int64(unsafe.Sizeof(entry{}))
@@ -25,8 +26,8 @@ func (r *recent) placesOf(id uint64) []entry {
 	if len(r.entries) == 0 {
 		return nil
 	}
-	home, _ := bits.Mul64(id<<stateBits, uint64(len(r.entries)-probes+1))
-	return r.entries[home:][:probes]
+	bucket, _ := bits.Mul64(id<<stateBits, uint64(len(r.entries)/probes))
+	return r.entries[bucket*probes:][:probes]
 }
 
 // find returns an entry, or nil.
