@@ -12,6 +12,7 @@
 //   - recent.go: what each payment of the last day has contributed. So applying an event twice changes nothing, and
 //     nodes that get the same events in different orders agree (state.go).
 //   - lists.go, arena.go: the table of which the first three are made.
+//   - tables.go: the memory of the hash tables.
 //   - lost.go: upper bounds for the subjects that were evicted.
 //
 // A shard is saved with its recent payments (file.go). Replaying the decisions since then therefore repairs a crash

@@ -4,6 +4,8 @@ import (
 	"math"
 	"math/bits"
 	"unsafe"
+
+	"github.com/risknet/risknet/internal/sys/hugepages"
 )
 
 // lists maps keys to short lists. A list that outgrows its place moves to one of twice the size, and a rebuild frees
@@ -12,6 +14,8 @@ type lists[T any] struct {
 	heads []head // open addressing; at most four fifths are used
 	used  int
 	items arena[T]
+
+	memory *hugepages.Slab[head]
 }
 
 type head struct {
@@ -139,7 +143,7 @@ func (l *lists[T]) rebuildIfStale(prune pruner[T]) bool {
 // growHeads leaves the lists where they are.
 func (l *lists[T]) growHeads() {
 	old := l.heads
-	l.heads = make([]head, l.used*growthOf[T]().heads/100+minSpare)
+	l.heads = makeTable(l.memory, l.used*growthOf[T]().heads/100+minSpare)
 	for _, h := range old {
 		if h.key != 0 {
 			*l.find(h.key) = h
@@ -158,10 +162,10 @@ func (l *lists[T]) rebuild(newKeys int, prune pruner[T]) {
 		}
 	}
 	old := *l
-	if *l = (lists[T]{used: keys}); keys+newKeys == 0 {
+	if *l = (lists[T]{used: keys, memory: old.memory}); keys+newKeys == 0 {
 		return
 	}
-	l.heads = make([]head, keys*rebuiltHeadsPercent/100+minSpare)
+	l.heads = makeTable(l.memory, keys*rebuiltHeadsPercent/100+minSpare)
 	l.items.grow(items * 5 / 4)
 	for _, h := range old.heads {
 		if h.length > 0 {

@@ -3,6 +3,8 @@ package declared
 import (
 	"math/bits"
 	"unsafe"
+
+	"github.com/risknet/risknet/internal/sys/hugepages"
 )
 
 // recent holds the entries of the last day's payments. An entry takes the first free place of its bucket. The table
@@ -12,6 +14,7 @@ type recent struct {
 	entries      []entry
 	floor        int64
 	evictedUntil int64 // becomes the floor when the table is no longer full
+	memory       *hugepages.Slab[entry]
 }
 
 const (
@@ -97,7 +100,7 @@ func (r *recent) resize(entries int, expiry int64, maxEntries int) {
 	if entries > len(old) {
 		r.floor = max(r.floor, r.evictedUntil)
 	}
-	r.entries = make([]entry, entries)
+	r.entries = makeTable(r.memory, entries)
 	for i := range old {
 		if e := &old[i]; e.seen < expiry {
 			r.floor = max(r.floor, e.seen)

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/risknet/risknet/internal/sys/hugepages"
 	"github.com/risknet/risknet/rules"
 )
 
@@ -14,6 +15,8 @@ const shards = 256
 
 // Store holds the contents of one counter. It is safe for concurrent use.
 type Store struct {
+	shards [shards]shard // first, so that each starts a cache line
+
 	shape     rules.CounterShape
 	hasTotals bool
 
@@ -24,8 +27,6 @@ type Store struct {
 
 	guestsMu sync.RWMutex
 	guests   map[uint64]int64 // like since
-
-	shards [shards]shard
 }
 
 type shard struct {
@@ -36,11 +37,17 @@ type shard struct {
 	tiles     lists[tile]
 	sightings lists[sighting]
 	totals    lists[total]
+	_         [8]byte // up to six cache lines
 }
 
 // NewStore returns an empty store.
 func NewStore(shape rules.CounterShape) *Store {
 	s := &Store{shape: shape, hasTotals: shape.Only == rules.Paid && shape.Window.Calendar != "", guests: map[uint64]int64{}}
+	entries, heads := new(hugepages.Slab[entry]), new(hugepages.Slab[head])
+	for i := range s.shards {
+		sh := &s.shards[i]
+		sh.recent.memory, sh.tiles.memory, sh.sightings.memory, sh.totals.memory = entries, heads, heads, heads
+	}
 	s.since.Store(math.MaxInt64)
 	s.SetClocks(math.MaxInt64, math.MaxInt64)
 	return s
