@@ -66,7 +66,8 @@ func TestLibrariesRecordAListOfOutcomes(t *testing.T) {
 			outcomeRow{d.name + "-7", goodMerchant, firstPhone, "charged_back", "ok"},
 			outcomeRow{"unchecked", goodMerchant, firstPhone, "approved", "not_recorded"},
 			outcomeRow{"bad-payee", unreadableMerchant, firstPhone, "approved", "invalid_argument"},
-			outcomeRow{"bad-second-try", goodMerchant, "unreadable", "approved", "invalid_argument"},
+			outcomeRow{"bad-second-try", goodMerchant, "unreadable", "approved", "not_recorded"},
+			outcomeRow{d.name + "-8", goodMerchant, secondPhone, "confirmed_fraud", "not_recorded"}, // another payer's order
 			outcomeRow{"refund", goodMerchant, firstPhone, "approved", "ok"}))
 		for outcome, id := range map[string]string{"approved": d.name + "-1049", "charged_back": d.name + "-7", "declined": order} {
 			n.wantOutcomeStored(t, id, outcome)
@@ -105,10 +106,7 @@ type outcomeNode struct {
 func (node *outcomeNode) serve(w http.ResponseWriter, r *http.Request) {
 	body, _ := io.ReadAll(r.Body)
 	var request struct {
-		Outcomes []struct {
-			TransactionID, Result string
-			Subjects              []any
-		}
+		Outcomes []struct{ TransactionID, Result string }
 	}
 	if json.Unmarshal(body, &request) != nil {
 		return // a probe
@@ -116,7 +114,7 @@ func (node *outcomeNode) serve(w http.ResponseWriter, r *http.Request) {
 	node.mu.Lock()
 	defer node.mu.Unlock()
 	node.sizes = append(node.sizes, len(request.Outcomes))
-	for word, code := range map[string]string{unreadableMerchant: "invalid_argument", "forbidden": "permission_denied", "outage": "unavailable"} {
+	for word, code := range map[string]string{unreadableMerchant: "invalid_argument", "unreadable": "invalid_argument", "forbidden": "permission_denied", "outage": "unavailable"} {
 		if strings.Contains(string(body), word) {
 			http.Error(w, `{"code": "`+code+`", "message": "no"}`, http.StatusBadRequest)
 			return
@@ -128,8 +126,6 @@ func (node *outcomeNode) serve(w http.ResponseWriter, r *http.Request) {
 		case strings.HasPrefix(o.TransactionID, "reused") && i >= 4:
 			results = append(results, `{"error": "transaction_id: too many decisions match these transaction ids; report fewer outcomes at once"}`)
 		case o.TransactionID == "unanswered":
-		case o.TransactionID == "ambiguous" && o.Result == "declined" && len(o.Subjects) < 2:
-			results = append(results, `{"error": "name the payer"}`)
 		case o.TransactionID == "elsewhere" && o.Result == "declined":
 			results = append(results, `{"error": "n3 cannot be reached now"}`)
 		default:
@@ -165,7 +161,7 @@ func TestLibrariesSendOutcomesInFewRequestsAndInOrder(t *testing.T) {
 		"a refund":      {rows: outcomeRows("refund", 1, "approved", "ok")},
 		"one unreadable identifier": {
 			rows:  append(outcomeRows("T", 511, "approved", "ok"), outcomeRow{"bad", unreadableMerchant, firstPhone, "approved", "invalid_argument"}),
-			sizes: []int{512, 256, 256, 128, 128, 64, 64, 32, 32, 16, 16, 8, 8, 4, 4, 2, 2, 1, 1},
+			sizes: []int{512, 256, 256, 128, 128, 64, 64, 32, 32, 16, 16, 8, 8, 4, 4, 2, 2, 1, 1, 1},
 		},
 		"a forbidden caller": {rows: outcomeRows("forbidden", 100, "approved", "permission_denied"), sizes: []int{100}},
 		"a missing result":   {rows: []outcomeRow{row("unanswered", "approved", "unavailable"), row("T", "approved", "unavailable")}, sizes: []int{2}},
@@ -174,7 +170,7 @@ func TestLibrariesSendOutcomesInFewRequestsAndInOrder(t *testing.T) {
 			sizes: []int{1000, 1000, 1000},
 		},
 		"a second try is not overtaken": {
-			rows:     []outcomeRow{row("ambiguous", "declined", "ok"), row("ambiguous", "approved", "ok")},
+			rows:     []outcomeRow{{"T", goodMerchant, "unreadable", "declined", "ok"}, row("T", "approved", "ok")},
 			sizes:    []int{1, 1, 1},
 			recorded: []string{"declined", "approved"},
 		},

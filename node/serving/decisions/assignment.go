@@ -124,7 +124,7 @@ func selectAnswers(o *apiv1.PaymentOutcome, answers []*apiv1.Decision) (selected
 	possible := filter(answers, func(d *apiv1.Decision) bool { return !contradicts(o, d) })
 	switch {
 	case len(possible) == 0:
-		return nil, false, problem.Errorf("subjects: the payment %q has a different payer or payee; correct the subjects or the transaction id", o.TransactionId)
+		return nil, false, mismatchError{problem.Errorf("subjects: the payment %q has a different payer or payee; correct the subjects or the transaction id", o.TransactionId)}
 	case !slices.ContainsFunc(possible, func(d *apiv1.Decision) bool { return !isOfAnotherDay(o, d) }):
 		return nil, false, wrongTimeError(o)
 	case len(possible) == len(answers) && apiv1.AreOnePayment(answers):
@@ -148,8 +148,13 @@ func selectAnswers(o *apiv1.PaymentOutcome, answers []*apiv1.Decision) (selected
 	return selected, !apiv1.AreOnePayment(selected), nil
 }
 
+// mismatchError says that the known payments with a transaction id are all other ones.
+type mismatchError struct{ error }
+
+func (e mismatchError) Unwrap() error { return e.error }
+
 func wrongTimeError(o *apiv1.PaymentOutcome) error {
-	return problem.Errorf("paid_from_ms: no decision for transaction %q matches the specified payment time; correct the time, or specify the payer or payee", o.TransactionId)
+	return mismatchError{problem.Errorf("paid_from_ms: no decision for transaction %q matches the specified payment time; correct the time, or specify the payer or payee", o.TransactionId)}
 }
 
 // A finding's date may be in another time zone, or be the settlement day after a long weekend.

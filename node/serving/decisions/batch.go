@@ -3,6 +3,7 @@ package decisions
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 
 	"google.golang.org/protobuf/proto"
@@ -52,6 +53,9 @@ func (b *outcomeBatch) record(ctx context.Context, o *apiv1.PaymentOutcome, peer
 		return b.recordForRefund(ctx, o, refund)
 	}
 	local, assignments, err := b.findPayment(ctx, o, named, b.withForwarded(peers))
+	if _, isMismatch := errors.AsType[mismatchError](err); isMismatch && b.lacksPeer {
+		return result // the unreachable node may have the payment, so the caller must try again
+	}
 	if err != nil {
 		result.Err = err
 		return result

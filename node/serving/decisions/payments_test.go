@@ -128,4 +128,10 @@ func TestSameTransactionIDOnTwoNodes(t *testing.T) {
 	if result := report(PeerAnswers{IsIncomplete: true}); result.Err != nil || result.Decisions != 0 {
 		t.Errorf("while the other node cannot be reached: %+v", result)
 	}
+	if result := report(PeerAnswers{IsIncomplete: true}, newSubject("payee", "merchant", 2)); result.Err != nil || result.Decisions != 0 {
+		t.Errorf("with the payee of the unreachable node's payment: %+v", result)
+	}
+	if result := report(PeerAnswers{}, newSubject("payee", "merchant", 2)); result.Err == nil {
+		t.Errorf("with a payee that no node has: %+v", result)
+	}
 }

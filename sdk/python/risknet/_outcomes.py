@@ -18,15 +18,15 @@ class _Item:
         self.payment = payment
         self.id = str(payment.transaction_id)
         self.limit = _MAX_AUTHORIZATIONS if outcome in ("approved", "declined") else _MAX_FINDINGS
-        self.fields = outcome_fields(payment, outcome, names_payer=False)
+        self.fields = outcome_fields(payment, outcome, names_payer=True)
         self.error: RisknetError | None = None
 
-    def add_payer(self) -> bool:
-        """Reports whether to try again. The first try omits the payer, which may be unreadable."""
-        if not self.error or self.error.code != "not_recorded":
+    def omit_payer(self) -> bool:
+        """Reports whether to try again, because the payer may be what the node cannot read."""
+        if not self.error or self.error.code != "invalid_argument":
             return False
         before = self.fields
-        self.fields = outcome_fields(self.payment, before["result"], names_payer=True)
+        self.fields = outcome_fields(self.payment, before["result"], names_payer=False)
         return self.fields != before
 
 
@@ -47,7 +47,7 @@ class OutcomeSender:
     def run(self) -> list[RisknetError | None]:
         for batch in self._batches():
             self._send(batch)
-            self._send([item for item in batch if item.add_payer()])
+            self._send([item for item in batch if item.omit_payer()])
         return [item.error for item in self._items]
 
     def _batches(self) -> Iterator[list[_Item]]:

@@ -34,20 +34,20 @@ final class OutcomeSender {
     Item(Map.Entry<Payment, Outcome> entry) {
       payment = entry.getKey();
       outcome = entry.getValue();
-      fields = payment.toOutcome(outcome, false);
+      fields = payment.toOutcome(outcome, true);
     }
 
     boolean isFinding() {
       return outcome != Outcome.APPROVED && outcome != Outcome.DECLINED;
     }
 
-    /** Reports whether to try again. The first try omits the payer, which may be unreadable. */
-    boolean addPayer() {
-      if (error == null || !error.code().equals("not_recorded")) {
+    /** Reports whether to try again. The payer may be what the node cannot read. */
+    boolean omitPayer() {
+      if (error == null || !error.code().equals("invalid_argument")) {
         return false;
       }
       JsonObject before = fields;
-      fields = payment.toOutcome(outcome, true);
+      fields = payment.toOutcome(outcome, false);
       return !fields.equals(before);
     }
   }
@@ -76,7 +76,7 @@ final class OutcomeSender {
     for (int start = 0; start < all.size(); start += limit) {
       List<Item> batch = all.subList(start, Math.min(start + limit, all.size()));
       send(batch);
-      send(filter(batch, Item::addPayer));
+      send(filter(batch, Item::omitPayer));
     }
   }
 
