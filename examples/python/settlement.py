@@ -57,7 +57,8 @@ def settle(node, cursor, file):
         except (ValueError, RisknetError) as fault:  # in the books; or it has lapsed, or somebody else has answered
             if isinstance(fault, RisknetError) and not fault.is_refusal:
                 raise
-            # Release here what you have just held.
+            # Release here what you have just held. After a failover, first wait a minute and read the
+            # hold again: the other node may not have heard of its approval yet.
             print(f"order {hold['order']}: {fault}; no further money is withheld", flush=True)
         cursor = hold["cursor"]
     return cursor
