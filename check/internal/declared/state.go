@@ -24,6 +24,7 @@ const (
 	sighted // its distinct identifier was added
 
 	lasting = Qualifies | Passed | Stopped | Approved
+	verdict = Released | IsOutcome // an entry has these from its newest event
 )
 
 func (s State) has(parts State) bool { return s&parts != 0 }
@@ -99,7 +100,7 @@ func (old entry) after(e *Event, only rules.Only) entry {
 	was, next := old.state(), old
 	switch {
 	case old.tag == 0:
-		return entry{tag: e.id()<<stateBits | uint64(e.State&(lasting|Released)), seen: e.Seen, at: e.At, amount: e.Amount}
+		return entry{tag: e.id()<<stateBits | uint64(e.State&(lasting|verdict)), seen: e.Seen, at: e.At, amount: e.Amount}
 	case e.State.has(IsSettled):
 		return old
 	}
@@ -112,13 +113,14 @@ func (old entry) after(e *Event, only rules.Only) entry {
 		if passes && e.State.has(Passed) && !was.has(moved) && only != rules.Stopped {
 			next.at = min(old.at, e.At)
 		}
-		if passes && e.State.has(IsFirst) && old.seen-e.Seen < raceMillis && was.has(Stopped) {
+		isSameRequest := e.State.has(IsFirst) && old.seen-e.Seen < raceMillis && !was.has(IsOutcome)
+		if passes && isSameRequest && was.has(Stopped) {
 			state &^= Released
 		}
 	case e.State.has(IsFirst) && !passes && e.Seen != old.seen:
 		// Two nodes have answered the same request. The caller may have used the milder answer.
 	default:
-		state = state&^Released | e.State&Released
+		state = state&^verdict | e.State&verdict
 		// A payment uses up the windows in which it passes.
 		passesAgain := hadPassed && !e.State.has(Stopped)
 		if passes && !passesAgain && !e.State.has(IsOutcome|IsRow) && only != rules.Stopped && e.At > old.at {
