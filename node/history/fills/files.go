@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"maps"
 	"os"
 	"path/filepath"
@@ -95,6 +94,7 @@ func (k *Keeper) load() {
 			k.env.Log.Warn("a saved counter cannot be read, so it is copied from another of your nodes, or filled from the stored decisions", "file", k.pathOf(id), "error", err)
 		}
 	}
+	k.noteRestored()
 }
 
 // read gives a counter saved contents. It counts from now on, and has a gap since the save.
@@ -107,10 +107,17 @@ func (k *Keeper) read(r io.Reader, id uint64) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	c := k.counters[id]
-	if c == nil {
+	switch {
+	case c == nil:
 		c = &counter{DeclaredCounter: k.registry.Add(id, store)}
 		c.SetStage(check.CounterBehind)
 		k.counters[id] = c
+	case c.until == nil:
+	case n.Until[k.env.ID.String()] <= c.backupAt:
+		return nil // the sibling knows no more than the restored counter
+	default:
+		c.SetStage(check.CounterBehind)
+		c.isUnsaved = true
 	}
 	c.until = map[risk.ID]int64{}
 	for name, until := range n.Until {
@@ -248,6 +255,7 @@ func (k *Keeper) maintain(ctx context.Context) {
 		}
 	}
 	k.saveManifest()
+	k.endRestore()
 }
 
 func (k *Keeper) list() []*counter {
@@ -274,37 +282,4 @@ func (k *Keeper) Flush() {
 		k.saveIfChanged(c)
 	}
 	k.saveManifest()
-}
-
-// snapshot has the files as they are. The backup's decisions bring them up to date.
-func (k *Keeper) snapshot() (owndata.Snapshot, error) {
-	snapshot := owndata.Snapshot{Count: owndata.Uncounted}
-	paths := []string{filepath.Join(k.dir, manifestName)}
-	for _, id := range k.savedIDs() {
-		paths = append(paths, k.pathOf(id))
-	}
-	for _, path := range paths {
-		snapshot.Streams = append(snapshot.Streams, owndata.Stream{Name: filepath.Base(path), Write: func(w io.Writer, _ uint64) error {
-			file, err := os.Open(path)
-			if err != nil {
-				return err
-			}
-			defer file.Close()
-			_, err = io.Copy(w, file)
-			return err
-		}})
-	}
-	return snapshot, nil
-}
-
-// restore takes the files that this node lacks.
-func (k *Keeper) restore(from *owndata.Restored) (isComplete bool, err error) {
-	entries, err := os.ReadDir(from.Dir)
-	for _, entry := range entries {
-		path := filepath.Join(k.dir, entry.Name())
-		if _, statErr := os.Stat(path); errors.Is(statErr, fs.ErrNotExist) {
-			err = errors.Join(err, os.Rename(filepath.Join(from.Dir, entry.Name()), path))
-		}
-	}
-	return true, errors.Join(err, durable.SyncDir(k.dir))
 }

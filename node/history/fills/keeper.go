@@ -65,6 +65,8 @@ type Keeper struct {
 	nodes    []risk.ID // this one first
 	written  []byte    // the manifest on disk
 	recount  recount
+
+	isRestored bool // see restoredName
 }
 
 // counter is a declared counter. Keeper.mu guards its fields.
@@ -74,6 +76,7 @@ type counter struct {
 	rank       rank
 	until      map[risk.ID]int64 // the counter has each node's checks up to this time; nil while it is empty
 	followed   []risk.ID         // the nodes whose gap this process has closed
+	backupAt   int64             // 0 unless it was restored, and awaits a sibling's copy
 	task
 
 	excess    *excess // nil unless it was too large, and has not been filled since
@@ -189,7 +192,8 @@ func (k *Keeper) step(ctx context.Context, view *check.View, hasRules bool) {
 	}
 	groups := map[int][]*counter{}
 	for _, c := range k.counters {
-		if from, hasGap := k.advance(c); hasGap && c.isDue() {
+		awaitsSiblings := c.backupAt != 0 && !hasRules // a restored node learns of them from the shared state
+		if from, hasGap := k.advance(c); hasGap && c.isDue() && !awaitsSiblings {
 			c.isBusy = true
 			group := lengthClass(k.now() - from)
 			groups[group] = append(groups[group], c)

@@ -69,16 +69,26 @@ func (k *Keeper) isWanted(c *counter) bool {
 	return k.counters[c.ID] == c && c.Stage() != check.CounterTooLarge
 }
 
-// begin gives an empty counter the copy of a sibling, or else a gap for each node. It returns false if it must wait.
+// begin gives an empty counter the copy of a sibling, or else a gap for each node. A restored counter gets the
+// copy too. It returns false if it must wait.
 func (k *Keeper) begin(ctx context.Context, c *counter) bool {
 	k.mu.Lock()
-	isEmpty, isAnyDown := c.until == nil, len(k.siblings) < len(k.nodes)-1
+	isEmpty, isRestored, isAnyDown := c.until == nil, c.backupAt != 0, len(k.siblings) < len(k.nodes)-1
 	k.mu.Unlock()
-	if !isEmpty {
+	if !isEmpty && !isRestored {
 		return true
 	}
-	if isCopied, err := k.copyFromSibling(ctx, c); isCopied || err != nil {
-		return isCopied
+	isCopied, err := k.copyFromSibling(ctx, c)
+	if err != nil {
+		return false
+	}
+	if isCopied || !isAnyDown {
+		k.mu.Lock()
+		c.backupAt = 0
+		k.mu.Unlock()
+	}
+	if isCopied || !isEmpty {
+		return true
 	}
 	if c.Stage() == check.CounterBehind && isAnyDown && k.Sync.OwesCopy() {
 		return false // that sibling's counter may reach further back than any history
