@@ -106,7 +106,8 @@ func (old entry) after(e *Event, only rules.Only) entry {
 	}
 	state, passes := was|e.State&lasting, !e.State.has(Released)
 	hadPassed := was.has(Passed) && !was.has(Released)
-	switch isNewer := e.Seen >= old.seen; {
+	precedesOutcome := e.State.has(IsFirst) && was.has(IsOutcome) // even within one millisecond
+	switch isNewer := e.Seen > old.seen || e.Seen == old.seen && !precedesOutcome; {
 	case was.has(Approved), e.State.has(IsOtherAmount):
 	case !isNewer && e.State.has(IsOutcome):
 	case !isNewer: // the check has come late from another node

@@ -18,6 +18,7 @@ func TestOnlyADenialGivesWayToAMilderAnswerThatComesLate(t *testing.T) {
 	}{
 		"a sibling has denied the same request": {[]Event{denial, stepUp}, 600},
 		"the decline overtakes its check":       {[]Event{decline, stepUp}, 0},
+		"both have the same time":               {[]Event{event(0, IsOutcome|Released), stepUp}, 0},
 		"a restart replays the check":           {[]Event{stepUp, decline, stepUp}, 0},
 		"the decline follows both answers":      {[]Event{denial, decline, stepUp}, 0},
 	} {

@@ -113,7 +113,7 @@ func (k *Keeper) read(r io.Reader, id uint64) error {
 		c.SetStage(check.CounterBehind)
 		k.counters[id] = c
 	case c.until == nil:
-	case n.Until[k.env.ID.String()] <= c.backupAt:
+	case n.Until[k.env.ID.String()]+2*margin < c.backupAt: // such a time lags by the margin
 		return nil // the sibling knows no more than the restored counter
 	default:
 		c.SetStage(check.CounterBehind)
