@@ -84,7 +84,7 @@ func (n *openedRelease) closeLossEntry(t *testing.T, what string) {
 		})
 		return err == nil && id != ""
 	})
-	if _, err := n.localClient.HandleEntry(t.Context(), &apiv1.HandleEntryRequest{Id: id, State: "done", By: "fixture"}); err != nil {
+	if _, err := n.hub.HandleEntry(t.Context(), &apiv1.HandleEntryRequest{Id: id, State: "done", By: "fixture"}); err != nil {
 		t.Fatal(err)
 	}
 	await.Condition(t, "the loss is accepted", func() bool {
