@@ -83,7 +83,7 @@ func (r *Refill) Needed() *rules.NeededFacts { return &r.Load().rules.periods[0]
 // HasBuiltIns reports whether the refill comes from [Checker.NewBuiltInRefill].
 func (r *Refill) HasBuiltIns() bool { return r.feed == nil && len(r.Needed().Counters) == 0 }
 
-// FollowLive makes Merge include what the node counts from now on. The history must then be read to its end. The caller
+// FollowLive makes Merge include the node's counts from now on. The history must then be read to its end. The caller
 // must call stop, even if it does not merge.
 func (r *Refill) FollowLive() (stop func()) {
 	r.rebuild = r.live.config.Dynamics.store.StartRebuild(r.config.Dynamics.store)

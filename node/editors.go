@@ -13,8 +13,8 @@ import (
 	"github.com/risknet/risknet/internal/problem"
 )
 
-// editorDoors take a person's decision, or may remove protection. Programs only report what they have seen or
-// done. See also isDecision.
+// editorDoors take a person's decision, or may remove protection. Programs only report their observations and
+// actions. See also isDecision.
 var editorDoors = []string{
 	apiv1.Brakes_SwitchBrake_FullMethodName,
 	apiv1.Overrides_PutOverride_FullMethodName,

@@ -78,8 +78,8 @@ func (r *Rebuild) catchUp() {
 
 // Merge must follow the last record of the history, and calls Done. The offset says when a day begins.
 //
-// The rebuilt counters may lack declines and retries that came even later. So the store keeps what it knows about
-// which of its payments are paid.
+// The rebuilt counters may lack declines and retries that came even later. So each payment in the store keeps its
+// paid or unpaid state.
 func (r *Rebuild) Merge(now func() int64, utcOffsetMinutes int16) error {
 	defer r.Done()
 	loader := r.live.TakeCopy(now())

@@ -15,7 +15,7 @@ const MaxWarmed = 16
 
 const lineBytes = 64
 
-// Use says what the caller of [Store.Warm] will do, and so which entries it needs.
+// Use is the operation that follows [Store.Warm]. It selects the entries to prefetch.
 type Use uint8
 
 // The uses.

@@ -31,7 +31,7 @@ const (
 	sampledHeads        = 32
 )
 
-// growth says how much room a table has, in percent of what it uses.
+// growth holds the capacities of a table, in percent of its used slots.
 type growth struct {
 	minHeads     int // with less, it grows
 	heads, items int // after growing

@@ -7,7 +7,7 @@ import (
 )
 
 // minSlabTable keeps a small counter from taking a slab. The shards of a large one replace their tables at about
-// the same time, at the latest in a sweep, so few tables pin a slab whose others are gone.
+// the same time, at the latest in a sweep, so a slab is rarely kept alive by a single table.
 const minSlabTable = 32 << 10
 
 // makeTable returns an empty hash table for a shard.

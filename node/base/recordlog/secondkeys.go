@@ -5,7 +5,7 @@ import "github.com/risknet/risknet/internal/sys/prefetch"
 // secondKeysPerWord lets about one absent key in 1,000 pass, because an approval may search a hundred segments.
 const secondKeysPerWord = 2
 
-// sealedKeys is what a log with [Options.MoreKeys] keeps in memory of the second keys of a segment that it has sealed.
+// sealedKeys holds the second keys of a sealed segment in memory, for a log with [Options.MoreKeys].
 // Derived keys make a digest ten times as large, and it is built only after hundreds of searches in the file.
 type sealedKeys struct {
 	filter keyFilter

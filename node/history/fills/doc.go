@@ -12,7 +12,7 @@
 //   - siblings.go: lists and copies declared counters. A counter can reach further back than any stored decision.
 //   - files.go: saves them. A save writes a whole counter, so a large one is saved rarely, and relies on the replay.
 //   - restore.go: puts them into a backup, and takes them from one
-//   - memory.go: keeps them within their memory, and retries those that did not fit
+//   - memory.go: keeps them within their memory, and retries a counter that did not fit
 //   - status.go: the progress, and the alarm
 //
 // Renaming a declared counter keeps its contents. A node that is down delays no rule: its decisions are added
