@@ -37,6 +37,14 @@ var editorDoors = []string{
 	apiv1.Links_RefuseLink_FullMethodName,
 }
 
+// settlementDoors record the state of withheld funds. Adding an order is among them, because its amount is
+// paid out later, and its paid_by names the institution that may confirm the delivery. None is a stream.
+var settlementDoors = []string{
+	apiv1.Holds_AnswerHold_FullMethodName,
+	apiv1.Escrows_AddEscrowOrders_FullMethodName,
+	apiv1.Escrows_ChangeEscrowOrders_FullMethodName,
+}
+
 // readerDoors make backups, or return payments that the caller has not named. See also isSearch.
 var readerDoors = []string{
 	apiv1.Cluster_Backup_FullMethodName,
@@ -53,12 +61,14 @@ func isSearch(request any) bool {
 	return ok && (filter.TransactionId == "" || !utf8.ValidString(filter.TransactionId))
 }
 
-// isDecision reports whether a request needs an editor, although programs may use its door. For an answer to a
-// hold, this depends on the hold's state; see [partner.HoldState.IsDecision].
+// isDecision reports whether a request needs an editor, although programs may use its door. For other answers to
+// a hold, this depends on the hold's state; see [partner.HoldState.IsDecision].
 func isDecision(request any) bool {
 	switch r := request.(type) {
 	case *apiv1.ChangeEscrowOrdersRequest: // a delivery or a removal releases the order's funds
 		return r.Change != escrow.PaidOut && r.Change != escrow.Returned && r.Change != escrow.Refunded
+	case *apiv1.AnswerHoldRequest:
+		return r.Answer == partner.Allow || r.Answer == partner.Returned
 	case *apiv1.AnswerWarningRequest:
 		return r.Answer != partner.Seen
 	case *apiv1.WatchSubjectsRequest:
@@ -107,6 +117,16 @@ func (a *access) requireEditor(caller identity.Identity) error {
 	}
 	return problem.Errorf("certificate: %q is not an editor on node %s, so it may not make this change; ask a risk officer, or use an editor's profile. To let this certificate release funds and change exceptions and rules, put `%s` into node.yaml on each of your nodes, and restart them",
 		caller.Name, a.cfg.Name, settingLine("editors", editors, caller.Name))
+}
+
+// requireSettlementSystem applies the setting "settlement_systems" to the settlementDoors. Editors pass too.
+func (a *access) requireSettlementSystem(caller identity.Identity, door string) error {
+	systems := a.cfg.SettlementSystems
+	if !slices.Contains(settlementDoors, door) || slices.Contains(systems, caller.Name) || a.requireEditor(caller) == nil {
+		return nil
+	}
+	return problem.Errorf("certificate: %q is not a settlement system or an editor on node %s; keep withholding the funds. To let this certificate respond to holds and record escrow orders, put `%s` into node.yaml on each of your nodes, and restart them",
+		caller.Name, a.cfg.Name, settingLine("settlement_systems", systems, caller.Name))
 }
 
 // requireReader rejects the institution's programs. Nodes search on behalf of callers whom they have

@@ -15,11 +15,12 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/internal/access/identity"
+	"github.com/risknet/risknet/node/base/config"
 	"github.com/risknet/risknet/risk"
 )
 
 // programDoors are the doors that a program may use, although their names do not say that they only read.
-// A person's decision belongs in editorDoors instead.
+// A person's decision belongs in editorDoors instead, and a record of withheld funds in settlementDoors.
 var programDoors = []string{
 	// They change nothing.
 	"Cluster/NodeStatus", "Cluster/Status", "Commands/Absent", "Complaints/SealingKeys", "Health/Check", "Health/Watch",
@@ -32,7 +33,7 @@ var programDoors = []string{
 	jsonMethods,
 	// They record what a program has seen or done.
 	"Checks/Check", "Checks/CheckBatch", "Checks/CheckStream", "Attestations/AddIdentityCheck", "Decisions/ReportOutcomes",
-	"Escrows/AddEscrowOrders", "Figures/KeepDays", "Imports/NoteImport", "Warnings/SendWarning",
+	"Figures/KeepDays", "Imports/NoteImport", "Warnings/SendWarning",
 	// The request must be signed with a key, so a certificate is not enough.
 	"Commands/Submit", "Drafts/KeepDrafts", "Trials/AskMembers",
 	// The hub decides whether to open the complaint.
@@ -40,10 +41,15 @@ var programDoors = []string{
 	// The node does the same without the call.
 	"Holds/WithdrawConcededHolds",
 	// Some requests need an editor; see isDecision.
-	"Complaints/PassedToHub", "Escrows/ChangeEscrowOrders", "Inbox/WatchSubjects", "Links/WatchMerchants",
-	"Warnings/AnswerWarning",
-	// Package partners decides by the state of the hold.
-	"Holds/AnswerHold",
+	"Complaints/PassedToHub", "Inbox/WatchSubjects", "Links/WatchMerchants", "Warnings/AnswerWarning",
+}
+
+// callAs sends a request through the node's authorization, with a certificate of the node's institution.
+func (a *access) callAs(ctx context.Context, role, name, door string, request any) error {
+	caller := identity.Identity{Institution: a.creds.Identity.Institution, Role: role, Name: name}
+	ctx = peer.NewContext(ctx, &peer.Peer{AuthInfo: callerInfo{identity: caller}})
+	_, err := a.authorizeUnary(ctx, request, &grpc.UnaryServerInfo{FullMethod: door}, func(context.Context, any) (any, error) { return nil, nil })
+	return err
 }
 
 func TestEachMethodThatChangesStateIsClassified(t *testing.T) {
@@ -53,8 +59,7 @@ func TestEachMethodThatChangesStateIsClassified(t *testing.T) {
 	var open []string
 	for _, row := range permissions {
 		isOpen := slices.ContainsFunc(Roles, func(role string) bool {
-			caller := identity.Identity{Institution: a.creds.Identity.Institution, Role: role, Name: "prometheus"}
-			return role != identity.RoleNode && a.mayUse(caller, row.Door) == nil
+			return role != identity.RoleNode && a.callAs(t.Context(), role, "prometheus", row.Door, nil) == nil
 		})
 		if isOpen && !reads.MatchString(row.Door) && !slices.Contains(readerDoors, row.Door) {
 			open = append(open, row.Door[strings.LastIndex(row.Door, ".")+1:])
@@ -62,7 +67,7 @@ func TestEachMethodThatChangesStateIsClassified(t *testing.T) {
 	}
 	for _, door := range open {
 		if !slices.Contains(programDoors, door) {
-			t.Errorf("any certificate of the institution may call %s; add it to editorDoors or to programDoors", door)
+			t.Errorf("any certificate of the institution may call %s; add it to editorDoors, settlementDoors or programDoors", door)
 		}
 	}
 	for _, door := range programDoors {
@@ -74,7 +79,8 @@ func TestEachMethodThatChangesStateIsClassified(t *testing.T) {
 
 func TestProgramsReportButDoNotDecide(t *testing.T) {
 	a := newTestNode(t).access
-	a.cfg.Editors = []string{"li"}
+	a.cfg.Editors, a.cfg.SettlementSystems = []string{"li"}, []string{"payments"}
+	hold := func(answer string) any { return &apiv1.AnswerHoldRequest{Answer: answer} }
 	orders := func(change string) any { return &apiv1.ChangeEscrowOrdersRequest{Change: change} }
 	warning := func(answer string) any { return &apiv1.AnswerWarningRequest{Answer: answer} }
 	for _, c := range []struct {
@@ -85,17 +91,14 @@ func TestProgramsReportButDoNotDecide(t *testing.T) {
 		{"Escrows/ChangeEscrowOrders",
 			[]any{orders("paid_out"), orders("returned"), orders("refunded")},
 			[]any{orders("delivered"), orders("remove"), orders("a future change")}},
+		{"Holds/AnswerHold", []any{hold("held"), hold("refused"), hold("released")}, []any{hold("allow"), hold("returned")}},
 		{"Warnings/AnswerWarning", []any{warning("seen")}, []any{warning("done"), warning("not_confirmed")}},
 		{"Inbox/WatchSubjects", []any{&apiv1.WatchSubjectsRequest{}}, []any{&apiv1.WatchSubjectsRequest{Anew: true}}},
 		{"Links/WatchMerchants", []any{&apiv1.WatchMerchantsRequest{}}, []any{&apiv1.WatchMerchantsRequest{Anew: true}}},
 		{"Complaints/PassedToHub", []any{&apiv1.PassedToHubRequest{}}, []any{&apiv1.PassedToHubRequest{Drop: []string{"1"}}}},
 	} {
 		call := func(name string, request any) error {
-			caller := identity.Identity{Institution: a.creds.Identity.Institution, Role: identity.RoleHub, Name: name}
-			ctx := peer.NewContext(t.Context(), &peer.Peer{AuthInfo: callerInfo{identity: caller}})
-			info := &grpc.UnaryServerInfo{FullMethod: "/risknet.v1." + c.method}
-			_, err := a.authorizeUnary(ctx, request, info, func(context.Context, any) (any, error) { return nil, nil })
-			return err
+			return a.callAs(t.Context(), identity.RoleHub, name, "/risknet.v1."+c.method, request)
 		}
 		for _, request := range c.reports {
 			if err := call("payments", request); err != nil {
@@ -109,6 +112,44 @@ func TestProgramsReportButDoNotDecide(t *testing.T) {
 			}
 			if err := call("li", request); err != nil {
 				t.Errorf("%s {%v} by an editor: %v", c.method, request, err)
+			}
+		}
+	}
+}
+
+func TestOnlySettlementSystemsAndEditorsRecordFunds(t *testing.T) {
+	a := newTestNode(t).access
+	defaults := config.Default().SettlementSystems
+	for _, call := range []struct {
+		door    string
+		request any
+	}{
+		{apiv1.Holds_AnswerHold_FullMethodName, &apiv1.AnswerHoldRequest{Answer: "refused"}},
+		{apiv1.Holds_AnswerHold_FullMethodName, &apiv1.AnswerHoldRequest{Answer: "held", Amount: 1}},
+		{apiv1.Holds_AnswerHold_FullMethodName, &apiv1.AnswerHoldRequest{Answer: "held", UntilMs: 1}},
+		{apiv1.Holds_AnswerHold_FullMethodName, &apiv1.AnswerHoldRequest{Answer: "released"}},
+		{apiv1.Escrows_AddEscrowOrders_FullMethodName, &apiv1.AddEscrowOrdersRequest{}},
+		{apiv1.Escrows_ChangeEscrowOrders_FullMethodName, &apiv1.ChangeEscrowOrdersRequest{Change: "paid_out"}},
+		{apiv1.Escrows_ChangeEscrowOrders_FullMethodName, &apiv1.ChangeEscrowOrdersRequest{Change: "returned"}},
+		{apiv1.Escrows_ChangeEscrowOrders_FullMethodName, &apiv1.ChangeEscrowOrdersRequest{Change: "refunded"}},
+	} {
+		for _, c := range []struct {
+			systems        []string
+			name, wantLine string // no line if the call is allowed
+		}{
+			{defaults, "settlement", ""},
+			{defaults, "desk", ""},
+			{defaults, "prometheus", "settlement_systems: [settlement, prometheus]"},
+			{[]string{"books"}, "books", ""},
+			{[]string{"books"}, "settlement", "settlement_systems: [books, settlement]"},
+			{nil, "profile", ""},
+			{nil, "settlement", "settlement_systems: [settlement]"},
+		} {
+			a.cfg.SettlementSystems = c.systems
+			err := a.callAs(t.Context(), identity.RoleMember, c.name, call.door, call.request)
+			isRefused := status.Code(err) == codes.Unauthenticated && strings.Contains(err.Error(), c.wantLine)
+			if c.wantLine == "" && err != nil || c.wantLine != "" && !isRefused {
+				t.Errorf("%s {%v}, %+v: %v", call.door, call.request, c, err)
 			}
 		}
 	}

@@ -36,7 +36,7 @@ import (
 //   - noderecords.go compares the certificates of other nodes with the node records, which are the
 //     ledger's list of nodes.
 //   - guests.go follows the stage and purposes of the institutions in the setting "serves".
-//   - editors.go limits people's decisions, backups, searches and the feed to named certificates.
+//   - editors.go limits decisions, settlement, backups, searches and the feed to named certificates.
 //   - revoked.go rejects revoked certificates on all ports.
 type access struct {
 	*base
@@ -426,6 +426,9 @@ func (a *access) authorizeUnary(ctx context.Context, req any, info *grpc.UnarySe
 	}
 	if err := a.requireNameForRequest(ctx, req); err != nil {
 		return nil, wire.AddErrorDetails(rpcerror.From(err, problem.Forbidden))
+	}
+	if err := a.requireSettlementSystem(callerOf(ctx), info.FullMethod); err != nil {
+		return nil, wire.AddErrorDetails(rpcerror.WrongCertificate(err))
 	}
 	out, err := next(ctx, req)
 	return out, wire.AddErrorDetails(err)

@@ -91,7 +91,7 @@ A node verifies two things:
 | ` + "`recorded`" + ` | nodes that are registered in the ledger with the name and institution in their certificate |
 | – | no one |
 
-Changes to exceptions, own lists and own rules, decisions about holds, escrows and tasks, as well as backups and searches, also depend on [the certificate's name](../desk/exceptions.md). Any method or path that is not in these tables is forbidden to everyone. A revoked certificate is rejected everywhere. A suspended institution cannot export listings from its own nodes, or from a [host](../deploy/hosted.md) that is configured with its reporter id.
+Changes to exceptions, own lists, own rules, holds, escrows and tasks, as well as backups and searches, also depend on [the certificate's name](../desk/exceptions.md). Any method or path that is not in these tables is forbidden to everyone. A revoked certificate is rejected everywhere. A suspended institution cannot export listings from its own nodes, or from a [host](../deploy/hosted.md) that is configured with its reporter id.
 
 An institution can also issue certificates from its own CA (the ` + "`tls.programs`" + ` setting). A node with this setting treats the caller as a member or operator of its own institution. Other nodes reject these certificates.
 `

@@ -41,6 +41,12 @@ func From(err error, fallback problem.Kind) error {
 	return WithCode(code, err)
 }
 
+// WrongCertificate returns the error for a settlement system whose certificate is not accepted for a call. The
+// code is Unauthenticated, because the example of v0.9.0 releases the funds after a PermissionDenied.
+func WrongCertificate(cause error) error {
+	return WithCode(codes.Unauthenticated, problem.Forbidden.Wrap(cause))
+}
+
 // WithCode returns an error with a status code that no kind has, and with the text of its cause.
 func WithCode(code codes.Code, cause error) error {
 	return &statusError{error: status.Error(code, cause.Error()), cause: cause}

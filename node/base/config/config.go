@@ -61,6 +61,10 @@ type Config struct {
 	// replaces the [default editors](../desk/exceptions.md): `profile`, `desk`, your institution's name and
 	// the hub's signers.
 	Editors []string `yaml:"editors,omitempty"`
+	// Names of your institution's certificates that may respond to holds, and record an escrow's orders and
+	// payments, as a [settlement system](../integrate/settlement.md). Editors may do so too. Set it on each
+	// of your nodes.
+	SettlementSystems []string `yaml:"settlement_systems"`
 	// Names of your institution's certificates that may read all its decisions and outcomes from this
 	// node, such as the certificate for [risknet-export](../integrate/warehouse.md). Like editors, they
 	// may also make backups and search decisions. If it is empty, the feed is disabled.
@@ -282,6 +286,8 @@ func Default() Config {
 			SubmitWait: 10 * time.Second, SizeWait: 2 * time.Second, CheckWait: 10 * time.Millisecond},
 		Log:      Log{Level: "info", Format: "text"},
 		Dynamics: Velocity{Subjects: 32_768, Persist: true},
+
+		SettlementSystems: []string{"settlement"},
 	}
 }
 

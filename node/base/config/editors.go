@@ -1,27 +1,28 @@
 package config
 
 import (
+	"cmp"
+
 	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/problem"
 )
 
-// validateEditors refuses an empty list, which could mean nobody or everybody.
-func (c *Config) validateEditors() error {
+// validateCertificateNames refuses an empty list of editors, which could mean nobody or everybody.
+func (c *Config) validateCertificateNames() error {
 	if c.Editors != nil && len(c.Editors) == 0 {
 		return problem.Errorf("editors: the list is empty; add a certificate name, or omit this setting")
 	}
-	for _, name := range c.Editors {
-		if !identity.IsName(name) {
-			return problem.Errorf("editors: %q is not a valid certificate name; use a list such as [li, wang]", name)
-		}
-	}
-	return nil
+	return cmp.Or(
+		validateNames("editors", c.Editors, "li, wang"),
+		validateNames("settlement_systems", c.SettlementSystems, "settlement"),
+		validateNames("feed_readers", c.FeedReaders, "warehouse"),
+	)
 }
 
-func (c *Config) validateFeedReaders() error {
-	for _, name := range c.FeedReaders {
+func validateNames(setting string, names []string, example string) error {
+	for _, name := range names {
 		if !identity.IsName(name) {
-			return problem.Errorf("feed_readers: %q is not a valid certificate name; use a list such as [warehouse]", name)
+			return problem.Errorf("%s: %q is not a valid certificate name; use a list such as [%s]", setting, name, example)
 		}
 	}
 	return nil

@@ -53,6 +53,11 @@ log_key: log.key
 # profile, desk, your institution's name and the hub's signers.
 #editors: []
 
+# Names of your institution's certificates that may respond to holds, and record an
+# escrow's orders and payments, as a [settlement system](../integrate/settlement.md).
+# Editors may do so too. Set it on each of your nodes.
+#settlement_systems: [settlement]
+
 # Names of your institution's certificates that may read all its decisions and outcomes
 # from this node, such as the certificate for [risknet-export](../integrate/warehouse.md).
 # Like editors, they may also make backups and search decisions. If it is empty, the feed

@@ -62,10 +62,7 @@ func (c *Config) validateIdentity() error {
 	if _, err := c.Guests(); err != nil {
 		return err
 	}
-	if err := c.validateEditors(); err != nil {
-		return err
-	}
-	if err := c.validateFeedReaders(); err != nil {
+	if err := c.validateCertificateNames(); err != nil {
 		return err
 	}
 	if _, err := risk.ParseHash(c.Network); err != nil {
