@@ -19,6 +19,8 @@ type HoldState struct {
 	// Asker is the institution that wants the money held. Holder is the institution that has the
 	// money.
 	Asker, Holder string
+	// IsReduced means that the holder has lowered or shortened the hold after placing it.
+	IsReduced bool
 
 	termsBeforeExtension  terms  // restored if the extension is refused
 	refusedTerms          terms  // the terms of the last refused extension
@@ -125,13 +127,18 @@ func (h *HoldState) nextTask() string {
 func (h *HoldState) IsDecision(m *apiv1.PartnerMessage) bool {
 	switch m.What {
 	case Held:
-		return h.isHeld() && (m.Amount < h.Held || m.UntilMs < h.HeldUntilMs)
+		return h.isReduction(m)
 	case Refused:
 		return h.isHeld() && h.nextTask() != ToExtend
 	case Released:
 		return h.nextTask() != ToRelease
 	}
 	return true
+}
+
+// isReduction reports whether a [Held] message lowers or shortens a hold that is already placed.
+func (h *HoldState) isReduction(m *apiv1.PartnerMessage) bool {
+	return h.isHeld() && (m.Amount < h.Held || m.UntilMs < h.HeldUntilMs)
 }
 
 // ValidateHoldAllowed returns an error unless the holder has permission to hold the money from now
@@ -322,6 +329,7 @@ func (h *HoldState) recordHeld(m *apiv1.PartnerMessage) error {
 	case m.UntilMs <= m.AtMs || m.UntilMs > latest:
 		return problem.Errorf("until: the end time must be in the future and no later than %s", formatTime(latest))
 	}
+	h.IsReduced = h.IsReduced || h.isReduction(m)
 	switch {
 	case !h.isHeld():
 		h.latestEnd = latest

@@ -103,16 +103,18 @@ func (s *Service) copyMessagesFromOwnNodes(ctx context.Context) {
 	siblings.Refresh(ctx, s.Env, callTimeout, s.copyStep)
 }
 
+// isSiblingDown reports whether this node may lack messages that another node of the institution has stored.
+func (s *Service) isSiblingDown() bool {
+	ownNodes, err := s.Siblings()
+	return err != nil || slices.ContainsFunc(ownNodes, s.DownSiblings.Has)
+}
+
 // copyFromPartners reads each partner's nodes once after startup. While a node of this institution is
 // down, it reads them on every call, because that node may be the only one that received some of the
 // partners' messages.
 func (s *Service) copyFromPartners(ctx context.Context) error {
-	ownNodes, err := s.Siblings()
-	if err != nil {
-		return err
-	}
-	isSiblingDown := slices.ContainsFunc(ownNodes, s.DownSiblings.Has)
-	err = s.copyMessagesFromPartners(ctx, func(node *risk.NodeRecord) bool {
+	isSiblingDown := s.isSiblingDown()
+	err := s.copyMessagesFromPartners(ctx, func(node *risk.NodeRecord) bool {
 		s.copies.mu.Lock()
 		defer s.copies.mu.Unlock()
 		return isSiblingDown || !s.copies.readToEnd[node.Node]

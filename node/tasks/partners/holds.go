@@ -94,6 +94,9 @@ func (s *Service) addUnlessRepeated(ctx context.Context, id string, seenMessages
 	defer s.outgoingLock.Unlock()
 	t := s.messageStore.Thread(id, s.Institution())
 	hold := partner.HoldOf(t.Messages, s.Now().UnixMilli())
+	if message.What == partner.Held && lacksApproval(hold, message) && s.isSiblingDown() {
+		return nil, rpcerror.Errorf(problem.NotNow, "id: this node has no approval of the hold, and cannot reach another node of your institution that may have one; keep the funds, and retry later. A staff member can also approve the hold at this node")
+	}
 	if hold == nil {
 		return nil, holdNotFoundError(id)
 	}
@@ -108,6 +111,13 @@ func (s *Service) addUnlessRepeated(ctx context.Context, id string, seenMessages
 	// A return to the payer is late if the hold has already ended in the merchant's favor.
 	message.Late = message.What == partner.Returned && partner.WentToMerchant(&hold.Hold)
 	maskFreeText(message) // before any comparison, because stored messages are masked
+	// A program's retry must not undo an editor's reduction. It gets no error, because it would release the funds.
+	if message.What == partner.Held && hold.IsReduced && hold.IsOpen() && s.RequireEditor(s.Caller(ctx)) != nil {
+		if view := s.viewHold(t); view.ToDo != partner.ToExtend || message.UntilMs <= hold.HeldUntilMs {
+			return view, nil
+		}
+		message.Amount = hold.Held // an approved extension changes only the end time
+	}
 	if isRepeated(hold, t.Messages, message) {
 		return s.viewHold(t), nil
 	}
@@ -125,10 +135,16 @@ func (s *Service) addUnlessRepeated(ctx context.Context, id string, seenMessages
 	// This comes last, so that a program whose answer is merely late is not told to become an editor.
 	if isDecision {
 		if err := s.RequireEditor(s.Caller(ctx)); err != nil {
-			return nil, rpcerror.From(err, problem.Forbidden)
+			return nil, rpcerror.WrongCertificate(err)
 		}
 	}
 	return nil, s.signAndStore(message)
+}
+
+// lacksApproval reports whether a [partner.Held] message needs an approval that this node has not stored.
+// h is nil for an unknown hold.
+func lacksApproval(h *partner.HoldState, m *apiv1.PartnerMessage) bool {
+	return h == nil || h.WaitsForPerson() && (h.State == partner.Asked || m.UntilMs > h.HeldUntilMs)
 }
 
 // addressMessage sets the hold id, sender and receiver of a message. For a refusal or permission,

@@ -12,6 +12,8 @@ import (
 	"github.com/risknet/risknet/api/partner"
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/access/identity"
+	"github.com/risknet/risknet/node/base/owndata"
+	"github.com/risknet/risknet/risk"
 )
 
 // A hold stops the payout for a purchase order, at the request of the payer's institution. A
@@ -303,7 +305,7 @@ func TestSettlementSystemAnswersOnlyItsTasks(t *testing.T) {
 				continue
 			}
 			added := len(member.messageStore.Thread(request.About, "member").Messages) - messagesBefore
-			if status.Code(err) != codes.PermissionDenied || added != 0 {
+			if status.Code(err) != codes.Unauthenticated || added != 0 {
 				t.Errorf("%s after %q: got %v and %d new messages, want a refusal", name, c.history, err, added)
 			}
 			if err := answer("Li", name); err != nil {
@@ -311,4 +313,77 @@ func TestSettlementSystemAnswersOnlyItsTasks(t *testing.T) {
 			}
 		}
 	}
+}
+
+// placeAs answers a hold with "held". An until of zero selects the default end time.
+func (member *testMember) placeAs(name, id string, amount, until int64) (*apiv1.Hold, error) {
+	member.now = member.now.Add(time.Second)
+	ctx := withCaller(member.t.Context(), identity.Identity{Institution: "member", Name: name})
+	return member.AnswerHold(ctx, &apiv1.AnswerHoldRequest{Id: id, Answer: partner.Held, Amount: amount, PaidBy: "acquirer", OrderAmount: 500, UntilMs: until})
+}
+
+func TestRepeatedHeldKeepsAnEditorsReduction(t *testing.T) {
+	for name, c := range map[string]struct{ amount, hours int64 }{"lowered": {300, 48}, "shortened": {500, 24}, "both": {300, 24}} {
+		t.Run(name, func(t *testing.T) {
+			member := newTestMember(t)
+			request := member.newMessage(1, "acquirer", partner.Ask)
+			after := func(hours int64) int64 { return request.AtMs + hours*time.Hour.Milliseconds() }
+			place := func(caller string, amount, until, wantAmount, wantUntil int64) {
+				t.Helper()
+				h, err := member.placeAs(caller, request.About, amount, until)
+				if err != nil || h.Held != wantAmount || h.HeldUntilMs != wantUntil {
+					t.Fatalf("got %d until %d (%v), want %d until %d", h.GetHeld(), h.GetHeldUntilMs(), err, wantAmount, wantUntil)
+				}
+			}
+			member.deliverAs("acquirer", member.signAs("acquirer", request))
+			member.answerAfterSecond(request.About, &apiv1.AnswerHoldRequest{Answer: partner.Allow})
+			place("settlement", 500, after(48), 500, after(48))
+			place("Li", c.amount, after(c.hours), c.amount, after(c.hours))
+			for _, until := range []int64{0, after(48), after(49)} {
+				place("settlement", 500, until, c.amount, after(c.hours))
+			}
+
+			// An extension changes the end time only after its approval, and never the amount.
+			member.now = member.now.Add(time.Second)
+			extension := member.newMessage(1, "acquirer", partner.Extend)
+			extension.Reference, extension.UntilMs = "court 7", after(200)
+			member.deliverAs("acquirer", member.signAs("acquirer", extension))
+			place("settlement", 500, after(48), c.amount, after(c.hours))
+			member.answerAfterSecond(request.About, &apiv1.AnswerHoldRequest{Answer: partner.Allow})
+			place("settlement", 500, 0, c.amount, after(200))
+			place("settlement", 500, after(48), c.amount, after(200))
+
+			place("Li", 500, 0, 500, after(200))
+		})
+	}
+}
+
+func TestHeldIsRetryableWhileTheApprovalMayBeAtAnotherNode(t *testing.T) {
+	member := newTestMember(t)
+	nodes, _ := member.Nodes()
+	sibling := &risk.NodeRecord{Node: risk.ID{9}, Name: "member-2", Institution: "member"}
+	member.DownSiblings = &owndata.NodeSet{}
+	member.DownSiblings.Set(sibling, true)
+	request := member.newMessage(1, "acquirer", partner.Ask)
+	wantCodes := func(until int64, alone, withSiblingDown codes.Code) {
+		t.Helper()
+		for i, all := range [][]*risk.NodeRecord{nodes, append(slices.Clone(nodes), sibling)} {
+			member.Nodes = func() ([]*risk.NodeRecord, error) { return slices.Clone(all), nil }
+			want := []codes.Code{alone, withSiblingDown}[i]
+			if _, err := member.placeAs("settlement", request.About, 500, until); status.Code(err) != want {
+				t.Errorf("with %d siblings down: got %v, want %s", i, err, want)
+			}
+		}
+	}
+	wantCodes(0, codes.NotFound, codes.Unavailable)
+	member.deliverAs("acquirer", member.signAs("acquirer", request))
+	wantCodes(0, codes.FailedPrecondition, codes.Unavailable)
+	member.answerAfterSecond(request.About, &apiv1.AnswerHoldRequest{Answer: partner.Allow})
+	wantCodes(0, codes.OK, codes.OK)
+
+	extension := member.newMessage(1, "acquirer", partner.Extend)
+	extension.Reference, extension.UntilMs = "court 7", member.now.Add(200*time.Hour).UnixMilli()
+	member.deliverAs("acquirer", member.signAs("acquirer", extension))
+	wantCodes(0, codes.OK, codes.OK)
+	wantCodes(extension.UntilMs, codes.FailedPrecondition, codes.Unavailable)
 }
