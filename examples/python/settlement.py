@@ -3,8 +3,9 @@
 
     python3 settlement.py TLS ORDERS NODE [NODE]
 
-TLS and NODE are as for check.py. ORDERS is a CSV file that stands for your books: order, paid_by (the
-institution whose customer paid), amount (fen), state (open or settled). docs/integrate/settlement.md has the steps.
+TLS and NODE are as for check.py, but the certificate is named settlement. ORDERS is a CSV file that stands for
+your books: order, paid_by (the institution whose customer paid), amount (fen), state (open or settled).
+docs/integrate/settlement.md has the steps.
 """
 import csv
 import os
@@ -14,6 +15,7 @@ import time
 from risknet import Client, RisknetError
 
 PAUSE = 1  # seconds between two looks at a node that has nothing new
+NOT_PERMITTED = ("unauthenticated", "permission_denied")  # a configuration error, so keep the funds
 
 
 def answer(hold, books, held):
@@ -55,10 +57,9 @@ def settle(node, cursor, file):
                 node.call("Holds/AnswerHold", {"id": hold["id"], **said})
                 print(hold["order"], said["answer"], said.get("reason", ""), flush=True)
         except (ValueError, RisknetError) as fault:  # in the books; or it has lapsed, or somebody else has answered
-            if isinstance(fault, RisknetError) and not fault.is_refusal:
+            if isinstance(fault, RisknetError) and (not fault.is_refusal or fault.code in NOT_PERMITTED):
                 raise
-            # Release here what you have just held. After a failover, first wait a minute and read the
-            # hold again: the other node may not have heard of its approval yet.
+            # Release here what you have just held.
             print(f"order {hold['order']}: {fault}; no further money is withheld", flush=True)
         cursor = hold["cursor"]
     return cursor
@@ -77,6 +78,8 @@ def main():
         try:
             cursor = settle(nodes, cursor, file)  # another node begins anew: the cursor is not its own
         except (OSError, ValueError, RisknetError) as error:
+            if isinstance(error, RisknetError) and error.code in NOT_PERMITTED:
+                sys.exit(str(error))
             print(error, flush=True)
         time.sleep(PAUSE)
 
