@@ -279,6 +279,9 @@ func (w *workspace) applyEvent(q *Query, state declared.State, canChange func(*u
 		if uses = uses[end:]; c.store == nil || !canChange(c) || w.isReplay && !hasFacts(q, c.OwnFacts) {
 			continue
 		}
+		if c.rows == nil && declared.IsLeftToReplay(d.event.Seen, d.event.Seen, c.state.CountingSince()) {
+			continue
+		}
 		if at := d.event.At; c.rows == nil && (q.IsPast || at >= c.state.CompleteSince) {
 			c.store.NotePayment(d.salt, at)
 		}

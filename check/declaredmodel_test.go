@@ -148,7 +148,7 @@ func (r *declaredRun) exchange() {
 		events, next, _ := node.VelocityCounters().StartFeed().Append(nil, r.positions[i], 1<<20)
 		r.positions[i] = next
 		for range 2 { // an event may arrive twice
-			if err := r.nodes[1-i].VelocityCounters().ApplyFeed(events, r.now, func(*Query) {}); err != nil {
+			if err := r.nodes[1-i].VelocityCounters().ApplyFeed(events, r.now, 0, func(*Query) {}); err != nil {
 				r.Fatal(err)
 			}
 		}

@@ -33,7 +33,7 @@ func (p *pair) restart(i int) {
 func (p *pair) deliver(from, maxBytes int) {
 	var events []byte
 	events, p.positions[from], _ = p.feed(from).Append(nil, p.positions[from], maxBytes)
-	if err := p.nodes[1-from].VelocityCounters().ApplyFeed(events, *p.now, func(*Query) {}); err != nil {
+	if err := p.nodes[1-from].VelocityCounters().ApplyFeed(events, *p.now, 0, func(*Query) {}); err != nil {
 		p.t.Fatal(err)
 	}
 }

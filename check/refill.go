@@ -72,7 +72,7 @@ func (r *Refill) EndRecord() error {
 	}
 	r.events, r.position, _ = r.feed.Append(r.events[:0], r.position, maxFeedBytes) // one record does not fill a feed
 	live := r.live.config.Dynamics
-	err := live.ApplyFeed(r.events, r.live.config.Now().UnixMilli(), func(*Query) {})
+	err := live.ApplyFeed(r.events, r.live.config.Now().UnixMilli(), 0, func(*Query) {})
 	live.store.PassOn(r.events)
 	return err
 }

@@ -99,7 +99,7 @@ func (p *pair) exchange() {
 		payments, next, _ := p.feed(i).Append(nil, p.positions[i], 1<<20)
 		p.positions[i] = next
 		for range 2 {
-			if err := p.nodes[1-i].VelocityCounters().ApplyFeed(payments, *p.now, func(*Query) {}); err != nil {
+			if err := p.nodes[1-i].VelocityCounters().ApplyFeed(payments, *p.now, 0, func(*Query) {}); err != nil {
 				p.t.Fatal(err)
 			}
 		}

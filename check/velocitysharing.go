@@ -26,8 +26,9 @@ func (d *VelocityCounters) StartFeed() *PaymentFeed {
 }
 
 // ApplyFeed counts payments from another node's feed, each of them once. now is this node's time in Unix
-// milliseconds. onAllowed gets a query for each allowed payment, which names only the payer.
-func (d *VelocityCounters) ApplyFeed(payments []byte, now int64, onAllowed func(*Query)) error {
+// milliseconds. onAllowed gets a query for each allowed payment, which names only the payer. Declared counters
+// leave the payments before followedSince, which may be 0, to a replay of that node's decisions.
+func (d *VelocityCounters) ApplyFeed(payments []byte, now, followedSince int64, onAllowed func(*Query)) error {
 	payer := []Subject{{Role: risk.RolePayer, Asked: make([]risk.TokenLookup, 1)}}
 	q := &Query{Payment: risk.Payment{Phase: risk.PhaseIn}, Subjects: payer}
 	return d.store.Apply(payments, now, func(kind risk.Kind, token risk.Token) {
@@ -36,7 +37,7 @@ func (d *VelocityCounters) ApplyFeed(payments []byte, now int64, onAllowed func(
 			payer[0].Asked[0] = risk.TokenLookup{Kind: kind, Token: token}
 			onAllowed(q)
 		}
-	}, d.declared.ApplyEvent)
+	}, func(e *counters.EncodedEvent, now int64) { d.declared.ApplyEvent(e, now, followedSince) })
 }
 
 // sharePayer puts the payer of an allowed payment into the feed, even if no rule reads counters.

@@ -29,6 +29,9 @@ const (
 	CounterTooLarge = declared.TooLarge
 )
 
+// CounterStartLead is how many milliseconds ahead a fill lets a counter start to count live.
+const CounterStartLead = declared.StartLead
+
 // LoadCounter reads the contents of a declared counter.
 var LoadCounter = declared.Load
 

@@ -47,5 +47,5 @@ func (d *disk) logRecordSpace(log *slog.Logger, wasRaised bool) (isRaised bool) 
 
 // recordsChecks reports whether the settings want checks on the disk, for look-ups or for the journal.
 func recordsChecks(cfg *config.Config) bool {
-	return cfg.Decisions.Keep != 0 && cfg.Decisions.Bytes != 0 || cfg.Journal.Keep != 0 && cfg.Journal.Bytes != 0
+	return cfg.Decisions.AreStored() || cfg.Journal.Keep != 0 && cfg.Journal.Bytes != 0
 }

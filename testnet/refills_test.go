@@ -102,8 +102,7 @@ func (s *fillStory) checkAt(name string, p fillPayment, phase, mcc string) {
 }
 
 func TestAFillLosesNoPaymentOfABusyPayer(t *testing.T) {
-	t.Parallel()
-	s := &fillStory{habitNetwork: startSizedNetwork(t, verifiedRules, 2<<30)} // a declared counter recognizes all checks of one payer
+	s := &fillStory{habitNetwork: startCountingNetwork(t, verifiedRules)} // a declared counter recognizes only the last 1,000 checks of one payer
 	var payments atomic.Int64
 	var isFilled atomic.Bool
 	var payers sync.WaitGroup

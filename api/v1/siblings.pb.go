@@ -60,8 +60,10 @@ func (*ListCountersRequest) Descriptor() ([]byte, []int) {
 }
 
 type ListCountersResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Counters      []*SiblingCounter      `protobuf:"bytes,1,rep,name=counters,proto3" json:"counters,omitempty"`
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Counters []*SiblingCounter      `protobuf:"bytes,1,rep,name=counters,proto3" json:"counters,omitempty"`
+	// The built-in counters, such as payee or payee.declined.
+	Series        []string `protobuf:"bytes,2,rep,name=series,proto3" json:"series,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -99,6 +101,13 @@ func (*ListCountersResponse) Descriptor() ([]byte, []int) {
 func (x *ListCountersResponse) GetCounters() []*SiblingCounter {
 	if x != nil {
 		return x.Counters
+	}
+	return nil
+}
+
+func (x *ListCountersResponse) GetSeries() []string {
+	if x != nil {
+		return x.Series
 	}
 	return nil
 }
@@ -582,9 +591,10 @@ const file_risknet_v1_siblings_proto_rawDesc = "" +
 	"\n" +
 	"\x19risknet/v1/siblings.proto\x12\n" +
 	"risknet.v1\"\x15\n" +
-	"\x13ListCountersRequest\"N\n" +
+	"\x13ListCountersRequest\"f\n" +
 	"\x14ListCountersResponse\x126\n" +
-	"\bcounters\x18\x01 \x03(\v2\x1a.risknet.v1.SiblingCounterR\bcounters\"d\n" +
+	"\bcounters\x18\x01 \x03(\v2\x1a.risknet.v1.SiblingCounterR\bcounters\x12\x16\n" +
+	"\x06series\x18\x02 \x03(\tR\x06series\"d\n" +
 	"\x0eSiblingCounter\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12*\n" +
 	"\x11counting_since_ms\x18\x02 \x01(\x03R\x0fcountingSinceMs\x12\x16\n" +

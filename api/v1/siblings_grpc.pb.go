@@ -42,7 +42,7 @@ type SiblingsClient interface {
 	// FollowPayments sends the payments that the called node counts, for as long as the call lasts.
 	// If the caller cannot continue from its position, a copy of the counters is sent as well.
 	FollowPayments(ctx context.Context, in *FollowPaymentsRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[FollowPaymentsResponse], error)
-	// ListCounters returns the declared counters whose payments FollowPayments sends.
+	// ListCounters returns the counters whose payments FollowPayments sends.
 	ListCounters(ctx context.Context, in *ListCountersRequest, opts ...grpc.CallOption) (*ListCountersResponse, error)
 	// CopyCounter sends a filled declared counter.
 	CopyCounter(ctx context.Context, in *CopyCounterRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[CopyCounterResponse], error)
@@ -138,7 +138,7 @@ type SiblingsServer interface {
 	// FollowPayments sends the payments that the called node counts, for as long as the call lasts.
 	// If the caller cannot continue from its position, a copy of the counters is sent as well.
 	FollowPayments(*FollowPaymentsRequest, grpc.ServerStreamingServer[FollowPaymentsResponse]) error
-	// ListCounters returns the declared counters whose payments FollowPayments sends.
+	// ListCounters returns the counters whose payments FollowPayments sends.
 	ListCounters(context.Context, *ListCountersRequest) (*ListCountersResponse, error)
 	// CopyCounter sends a filled declared counter.
 	CopyCounter(*CopyCounterRequest, grpc.ServerStreamingServer[CopyCounterResponse]) error

@@ -33,8 +33,8 @@ func (e *Event) Encode(counter uint64, isOfGuest bool) (encoded counters.Encoded
 }
 
 // ApplyEvent counts a sibling's event, never later than now. It skips a counter that this node does not count yet,
-// whose fill will find the payment.
-func (r *Registry) ApplyEvent(encoded *counters.EncodedEvent, now int64) {
+// whose fill will find the payment. Unless followedSince is 0, the sibling's earlier checks are replayed too.
+func (r *Registry) ApplyEvent(encoded *counters.EncodedEvent, now, followedSince int64) {
 	c := r.Find(byteOrder.Uint64(encoded[4:]) >> currencyBits)
 	if c == nil || c.CountingSince() == 0 {
 		return
@@ -49,6 +49,9 @@ func (r *Registry) ApplyEvent(encoded *counters.EncodedEvent, now int64) {
 		Amount:      int64(byteOrder.Uint64(encoded[52:])),
 	}
 	if e.Subject == 0 || e.At < 0 || e.Seen < e.At || e.Amount < 0 {
+		return
+	}
+	if followedSince != 0 && IsLeftToReplay(e.Seen, now, max(followedSince, c.CountingSince())) {
 		return
 	}
 	if c.Store().Apply(&e) && !state.has(ofGuest) {

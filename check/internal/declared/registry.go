@@ -62,6 +62,15 @@ func (c *Counter) CountingSince() int64 { return c.countingSince.Load() }
 // SetCountingSince starts or stops counting.
 func (c *Counter) SetCountingSince(at int64) { c.countingSince.Store(at) }
 
+// StartLead is how far ahead a fill sets [Counter.CountingSince], so that every check of that time sees it.
+const StartLead = 10
+
+// IsLeftToReplay reports whether an event precedes the start of live counting, and the replay of that gap is still
+// to come. Counting it both ways would be wrong for a very busy subject, whose recent payments are soon displaced.
+func IsLeftToReplay(seen, now, liveSince int64) bool {
+	return seen < liveSince && liveSince-StartLead <= now && now < liveSince+3*second
+}
+
 // FilledAt returns when the rules stopped waiting for the counter, or 0.
 func (c *Counter) FilledAt() int64 { return c.filledAt.Load() }
 

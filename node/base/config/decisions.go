@@ -38,6 +38,9 @@ type Decisions struct {
 func (d *Decisions) MayGrow() bool { return d.Bytes == defaultDecisionBytes && !d.isDefaultExplicit }
 
 // setDefaults replaces unsetDecisionBytes.
+// AreStored reports whether the node stores decisions.
+func (d *Decisions) AreStored() bool { return d.Keep != 0 && d.Bytes != 0 }
+
 func (d *Decisions) setDefaults() {
 	d.isDefaultExplicit = d.Bytes == defaultDecisionBytes
 	if d.Bytes == unsetDecisionBytes {

@@ -244,7 +244,11 @@ func (f *follower) follow(ctx context.Context) error {
 
 func (f *follower) applyPayments(resp *apiv1.FollowPaymentsResponse) error {
 	now := max(f.env.Now().UnixMilli(), f.checker.Load().Time) // as in a check
-	return f.counters.ApplyFeed(resp.Payments, now, f.onAllowed)
+	var since int64
+	if f.env.Config.Decisions.AreStored() {
+		since, _ = f.Followed(f.sibling)
+	}
+	return f.counters.ApplyFeed(resp.Payments, now, since, f.onAllowed)
 }
 
 // takeCopy applies the responses from resp on, and returns the first one after the copy.

@@ -61,7 +61,7 @@ func Open(e *env.Env, checkWritable func() error, keys *serving.Keys) (*Service,
 	s.options.FreeBytes, s.options.Reserve = e.FreeBytes, e.Config.Disk.Reserve
 	s.options.Life = e.Life
 	s.options.UnfinishedBytes = int(min(system.Memory()/unfinishedMemoryDivisor, maxUnfinishedBytes))
-	keepsDecisions := c.Keep != 0 && c.Bytes != 0
+	keepsDecisions := c.AreStored()
 	if keepsDecisions {
 		s.options.Keep, s.options.KeepAllowed, s.options.Bytes = c.Keep, c.KeepAllowed, c.Bytes
 		if isTestNetwork := e.Config.FaultControl != ""; c.MayGrow() && !isTestNetwork { // a load test must not fill the disk

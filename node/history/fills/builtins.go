@@ -22,9 +22,8 @@ type series struct {
 
 type savedSeries struct {
 	check.CounterSeries
-	// RepeatFrom is the time from which to read the history again once all siblings answer, or 0. A sibling may have been
-	// down, or may have got the rule a little later. In the latter case, a busy subject can still lack the sibling's
-	// payments of that moment, because the few seconds that are read again have fewer payments than its buckets.
+	// RepeatFrom is the time from which to read the history again once all siblings count the series, or 0. One was down, or
+	// lacked the rule. Its missing payments alone would not do, because a merge keeps the larger of two buckets.
 	RepeatFrom int64
 }
 
@@ -78,7 +77,7 @@ func (k *Keeper) startBuiltInJobs(ctx context.Context, programs []*rules.Program
 	}
 	now, groups := k.now(), map[int]map[string]*series{}
 	for name, s := range k.series {
-		mayRepeat := s.RepeatFrom != 0 && len(k.siblings) >= len(k.nodes)-1 && now-s.FilledAt > margin
+		mayRepeat := s.RepeatFrom != 0 && k.siblingsCounting(name) >= len(k.nodes)-1 && now-s.FilledAt > margin
 		if s.isBusy || s.isFilled(now) && !mayRepeat || !s.isDue() && (s.isFilled(now) || s.percent.Load() == 0) {
 			continue
 		}
@@ -105,6 +104,7 @@ func (s *series) firstNeeded(now int64) int64 {
 
 // fillBuiltIns reads the history once, and puts the rules in force.
 func (k *Keeper) fillBuiltIns(ctx context.Context, programs []*rules.Program, group map[string]*series) {
+	areAllCounting := k.awaitCounting(ctx, slices.Collect(maps.Keys(group)))
 	started, job := k.now(), trials.Replay{From: never, To: never}
 	k.mu.Lock()
 	nodes := len(k.nodes)
@@ -128,13 +128,8 @@ func (k *Keeper) fillBuiltIns(ctx context.Context, programs []*rules.Program, gr
 			continue
 		}
 		s.percent.Store(100)
-		switch wasFilled := s.isFilled(started); {
-		case done < nodes:
+		if s.RepeatFrom = 0; done < nodes || !areAllCounting {
 			s.RepeatFrom = max(1, job.From)
-		case wasFilled:
-			s.RepeatFrom = 0
-		case nodes > 1 && s.RepeatFrom == 0:
-			s.RepeatFrom = started - margin
 		}
 		if !s.isFilled(started) {
 			s.Since, s.FilledAt = job.From, k.now()

@@ -139,6 +139,9 @@ func (k *Keeper) write(w io.Writer, c *counter, isSaved bool) error {
 	k.mu.Lock()
 	store := c.Store()
 	for node, until := range c.until {
+		if since, liveUntil, _ := k.live(c, node); until+margin >= since { // the replay has met live counting
+			until = max(until, liveUntil-margin)
+		}
 		n.Until[node.String()] = until
 	}
 	k.mu.Unlock()

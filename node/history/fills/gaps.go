@@ -32,7 +32,7 @@ func (k *Keeper) live(c *counter, node risk.ID) (since, until int64, isUp bool) 
 		var followedSince int64
 		theirs, isUp = k.siblings[node]
 		followedSince, until = k.Sync.Followed(node)
-		if sentSince := theirs[c.ID].GetCountingSinceMs(); min(since, sentSince, followedSince) > 0 {
+		if sentSince := theirs.declared[c.ID].GetCountingSinceMs(); min(since, sentSince, followedSince) > 0 {
 			return max(since, sentSince, followedSince), until, isUp
 		}
 		since = 0

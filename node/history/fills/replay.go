@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/node/base/env"
 	"github.com/risknet/risknet/node/history/trials"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
@@ -19,6 +20,8 @@ const (
 	maxOverlap = int64(60_000)
 	// contextMillis before an old gap are read for the first checks of its payments.
 	contextMillis = day / 24
+	// storingTime lets the last checks of a pass reach their log.
+	storingTime = 100 * time.Millisecond
 )
 
 // fill closes the gaps of some counters, and puts their rules in force.
@@ -45,7 +48,7 @@ func (k *Keeper) fill(ctx context.Context, group []*counter) {
 		group = slices.DeleteFunc(group, func(c *counter) bool { return !k.isWanted(c) })
 		for _, c := range group {
 			if isStopped(c) && (time.Since(started) < trials.ShortPass || passes >= trials.MaxLongPasses) {
-				c.SetCountingSince(k.now())
+				c.SetCountingSince(k.now() + check.CounterStartLead)
 			}
 		}
 		k.mu.Unlock()
@@ -119,12 +122,26 @@ func (p *pass) choose(node risk.ID, at int64) {
 		return
 	}
 	p.switches.SetCountingSince(1)
-	p.switches.MayHaveCounted = p.isRepeat[node] && at <= gap.from+2*margin || at >= gap.liveSince-margin
+	// These bounds must be exact: a very busy subject's recent payments are soon displaced, and then nothing else tells.
+	p.switches.MayHaveCounted = p.isRepeat[node] && at <= gap.from+margin || at >= gap.liveSince
 }
 
-// replayGaps reads the history once.
+// settle returns a time up to which the nodes have stored their checks, and this node knows which it has got live.
+func (k *Keeper) settle(ctx context.Context) int64 {
+	until := k.now() + check.CounterStartLead
+	env.Pause(ctx, storingTime)
+	k.mu.Lock()
+	isAnyUp := len(k.siblings) > 0
+	k.mu.Unlock()
+	if isAnyUp {
+		k.askSiblings(ctx)
+	}
+	return until
+}
+
+// replayGaps reads the history once, up to the time of the call.
 func (k *Keeper) replayGaps(ctx context.Context, group []*counter) error {
-	started := k.now()
+	started := k.settle(ctx)
 	job := trials.Replay{From: never, OutcomesFrom: never}
 	var passes []*pass
 	var definitions []*rules.Counter
@@ -142,6 +159,7 @@ func (k *Keeper) replayGaps(ctx context.Context, group []*counter) error {
 	if job.From == never {
 		return nil
 	}
+	job.To = min(job.To, started+1)
 	if started-job.From > day/2 { // the node no longer knows which checks of that time belong to one payment
 		job.From -= contextMillis
 	}

@@ -22,15 +22,21 @@ import (
 const (
 	// listTimeout keeps a sibling that is down from delaying an urgent rule.
 	listTimeout = time.Second
+	// maxRuleLag does the same for a sibling that lacks the rule.
+	maxRuleLag = 3 * time.Second
 	// maxSilence ends a copy that makes no progress.
 	maxSilence = 30 * time.Second
 	partBytes  = 256 << 10
 )
 
-// siblingCounters has the counters that a sibling counts, by ID.
-type siblingCounters map[uint64]*apiv1.SiblingCounter
+// siblingCounters are the counters that a sibling counts.
+type siblingCounters struct {
+	declared map[uint64]*apiv1.SiblingCounter
+	series   []string
+	isOlder  bool // its release lists nothing
+}
 
-// ListCounters tells a sibling which declared counters this node counts.
+// ListCounters tells a sibling which counters this node counts.
 func (k *Keeper) ListCounters(context.Context, *apiv1.ListCountersRequest) (*apiv1.ListCountersResponse, error) {
 	response := &apiv1.ListCountersResponse{}
 	if k.registry == nil {
@@ -39,6 +45,9 @@ func (k *Keeper) ListCounters(context.Context, *apiv1.ListCountersRequest) (*api
 	for id, c := range k.registry.All() {
 		response.Counters = append(response.Counters, &apiv1.SiblingCounter{Id: id, CountingSinceMs: c.CountingSince(), Filled: isFilled(c)})
 	}
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	response.Series = slices.Collect(maps.Keys(k.series))
 	return response, nil
 }
 
@@ -72,14 +81,38 @@ func (k *Keeper) askSiblings(ctx context.Context) {
 		if errs[i] != nil && !isOlderRelease(errs[i]) {
 			continue
 		}
-		answering[record.Node] = siblingCounters{}
+		answering[record.Node] = siblingCounters{map[uint64]*apiv1.SiblingCounter{}, lists[i].GetSeries(), errs[i] != nil}
 		for _, c := range lists[i].GetCounters() {
-			answering[record.Node][c.Id] = c
+			answering[record.Node].declared[c.Id] = c
 		}
 	}
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.siblings = answering
+}
+
+// siblingsCounting returns the number of siblings that send their payments for all these series. The caller holds k.mu.
+func (k *Keeper) siblingsCounting(names ...string) (count int) {
+	for node, theirs := range k.siblings {
+		lacksOne := slices.ContainsFunc(names, func(name string) bool { return !slices.Contains(theirs.series, name) })
+		if since, _ := k.Sync.Followed(node); since != 0 && (theirs.isOlder || !lacksOne) {
+			count++
+		}
+	}
+	return count
+}
+
+// awaitCounting gives the siblings that answer a moment to get a new rule. It reports whether all siblings count the series.
+func (k *Keeper) awaitCounting(ctx context.Context, names []string) bool {
+	for deadline := time.Now().Add(maxRuleLag); ; {
+		k.askSiblings(ctx)
+		k.mu.Lock()
+		counting, answering, all := k.siblingsCounting(names...), len(k.siblings), len(k.nodes)-1
+		k.mu.Unlock()
+		if counting == answering || time.Now().After(deadline) || !env.Pause(ctx, startingInterval) {
+			return counting >= all
+		}
+	}
 }
 
 // isOlderRelease reports whether a sibling has answered that it does not know the call.
@@ -137,7 +170,7 @@ func (r *partReader) Read(into []byte) (int, error) {
 func (k *Keeper) copyFromSibling(ctx context.Context, c *counter) (isCopied bool, err error) {
 	records, err := k.env.Siblings()
 	k.mu.Lock()
-	i := slices.IndexFunc(records, func(r *risk.NodeRecord) bool { return k.siblings[r.Node][c.ID].GetFilled() })
+	i := slices.IndexFunc(records, func(r *risk.NodeRecord) bool { return k.siblings[r.Node].declared[c.ID].GetFilled() })
 	k.mu.Unlock()
 	if i < 0 {
 		return false, err
