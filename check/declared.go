@@ -255,6 +255,8 @@ func (w *workspace) endDeclared(q *Query, advice risk.Advice, ending counters.En
 		if before.HasPassed {
 			e.Earlier |= declared.Passed
 		}
+	} else if ending == counters.Unverified && w.attempt.FirstAt != 0 {
+		e.Earlier, e.EarlierSeen = stateAfter(advice, w.attempt.WasRefused), w.attempt.FirstAt
 	}
 	state := stateAfter(advice, ending != counters.Approval)
 	if ending == counters.Approval {
@@ -299,8 +301,9 @@ func (w *workspace) applyEvent(q *Query, state declared.State, canChange func(*u
 			e := d.eventOf(&own[j])
 			if e.State |= state; state&declared.Qualifies == 0 {
 				e.Earlier = 0
-			} else if c.state.MayHaveCounted && e.Earlier == 0 {
-				e.Earlier, e.EarlierSeen = state, e.Seen
+			}
+			if c.state.MayHaveCounted && c.store.MayHaveForgotten(e) {
+				continue
 			}
 			if c.rows != nil {
 				q.File.addEvent(c.rows, e)

@@ -97,6 +97,42 @@ func TestEveryApprovalCountsOnceInAnyOrder(t *testing.T) {
 	}
 }
 
+// A node can get a failed identity check for a payment that its sibling has checked.
+func TestAFailureAtTheSiblingReleasesOnlyItsOwnAmount(t *testing.T) {
+	for name, fail := range map[string]func(p *pair, report func()){
+		"before the check arrives": func(_ *pair, report func()) { report() },
+		"again after a crash": func(p *pair, report func()) {
+			p.exchange()
+			report()
+			mustCheck(t, p.nodes[1], newPayment(200, numberedSubject(risk.KindCard, risk.RolePayer, 1)))
+			p.exchange()
+			p.start(1)
+			p.positions[0] = 0
+			p.exchange()
+			p.copyTo(1)
+			report()
+		},
+	} {
+		now, payer := startTime, numberedSubject(risk.KindCard, risk.RolePayer, 1)
+		p := newPair(t, &now)
+		for id := range 199 {
+			mustCheck(t, p.nodes[0], newPayment(1+id, payer))
+		}
+		p.exchange()
+		q := newPayment(0, payer)
+		q.Now = time.UnixMilli(now)
+		advice := mustCheck(t, p.nodes[0], q).Advice
+		fail(p, func() { p.nodes[1].Correct(q, advice, Unverified) })
+		mustCheck(t, p.nodes[0], newPayment(200, payer))
+		p.exchange()
+		for node, c := range p.nodes {
+			if got := velocityOf(t, c, payer); got.PaidCountToday != 200 || got.PaidAmountToday != 200*100 {
+				t.Errorf("%s: node %d has %d payments of %d in total, want 200 of 100 each", name, node, got.PaidCountToday, got.PaidAmountToday)
+			}
+		}
+	}
+}
+
 func TestApprovalOutlastsRestartsAndOutdatedSiblings(t *testing.T) {
 	for _, earlier := range []int{0, 200} { // a list, and buckets
 		for _, mcc := range []string{"", deniedMCC} {

@@ -101,34 +101,64 @@ func (s *fillStory) checkAt(name string, p fillPayment, phase, mcc string) {
 	s.must(err)
 }
 
-func TestAFillLosesNoPaymentOfABusyPayer(t *testing.T) {
-	s := &fillStory{habitNetwork: startCountingNetwork(t, verifiedRules)} // a declared counter recognizes only the last 1,000 checks of one payer
+// keepPaying lets one payer pay at both nodes, and returns once it is busy. stop returns the number of payments.
+func (s *fillStory) keepPaying(pay func(*client.Client, fillPayment) error) (stop func() int64) {
 	var payments atomic.Int64
-	var isFilled atomic.Bool
+	var isStopped atomic.Bool
 	var payers sync.WaitGroup
-	stop := func() {
-		isFilled.Store(true)
+	stop = func() int64 {
+		isStopped.Store(true)
 		payers.Wait()
+		return payments.Load()
 	}
-	defer stop()
+	s.t.Cleanup(func() { stop() })
 	for _, name := range habitNodes {
 		c := s.clientAt("hub", name)
 		payers.Go(func() {
-			for !isFilled.Load() {
-				p := fillPayment{id: fmt.Sprint("T-", payments.Add(1)), amount: 100}
-				if _, err := c.Check(s.ctx, s.question(p, "in", "5411")); err != nil {
-					t.Error(err)
+			for !isStopped.Load() {
+				if err := pay(c, fillPayment{id: fmt.Sprint("T-", payments.Add(1)), amount: 100}); err != nil {
+					s.t.Error(err)
 					return
 				}
 			}
 		})
 	}
 	s.waitUntil("the payer is busy", func() bool { return payments.Load() > 1000 })
+	return stop
+}
+
+func TestAFillLosesNoPaymentOfABusyPayer(t *testing.T) {
+	s := &fillStory{habitNetwork: startCountingNetwork(t, verifiedRules)} // a declared counter recognizes 1,000 checks of one payer
+	stop := s.keepPaying(func(c *client.Client, p fillPayment) error {
+		_, err := c.Check(s.ctx, s.question(p, "in", "5411"))
+		return err
+	})
 	s.publish(limitRules)
 	s.awaitLimits()
-	stop()
-	n := payments.Load()
+	n := stop()
 	s.awaitTotals(0, payerTotals{count: n, paidToday: 100 * n, tried: n, spent: 100 * n})
+}
+
+// A built-in fill reads an outcome only together with its check.
+func TestAFillReleasesOnlyTheFailedPaymentsOfABusyPayer(t *testing.T) {
+	s := &fillStory{habitNetwork: startCountingNetwork(t, verifiedRules)}
+	var paid atomic.Int64
+	stop := s.keepPaying(func(c *client.Client, p fillPayment) error {
+		q := s.question(p, "in", "0002")
+		if _, err := c.Check(s.ctx, q); err != nil || strings.HasSuffix(p.id, "0") {
+			paid.Add(p.amount)
+			return err
+		}
+		_, err := c.AddIdentityCheck(s.ctx, q, client.IdentityCheck{Passed: false})
+		return err
+	})
+	s.publish(verifiedRules + "  - {id: limit, phase: in, when: payer.count_24h + payer.paid_amount_today < 0, advice: deny, reason: {en: A., zh: 甲。}}\n")
+	for _, name := range habitNodes {
+		s.waitUntil(name+" has the history", func() bool { return s.totalsAt(name, 0).count > 1000 })
+	}
+	s.awaitStates()
+	n := stop()
+	s.awaitTotals(0, payerTotals{count: n, paidToday: paid.Load()})
 }
 
 func (s *fillStory) failIdentityCheck(name string, p fillPayment) {
@@ -150,6 +180,21 @@ func TestAFillLeavesOutPaymentsWhoseIdentityCheckHasFailed(t *testing.T) {
 	s.publish(limitRules)
 	s.awaitLimits()
 	s.awaitTotals(0, payerTotals{count: 4, paidToday: 4300, tried: 4, spent: 4300})
+}
+
+func TestAFailedIdentityCheckReleasesADisplacedPayment(t *testing.T) {
+	t.Parallel()
+	s := &fillStory{habitNetwork: startSizedNetwork(t, verifiedRules, 4<<20)} // a declared counter recognizes 16 checks of one payer
+	s.publish(limitRules)
+	s.awaitLimits()
+	failed := fillPayment{"T-failed", 0, 7000}
+	s.checkAt("n1", failed, "in", "0002")
+	for i := range 200 {
+		s.checkAt("n1", fillPayment{fmt.Sprint("T-", i), 0, 1}, "in", "5411")
+	}
+	s.awaitTotals(0, payerTotals{count: 201, paidToday: 7200, tried: 201, spent: 7200})
+	s.failIdentityCheck("n1", failed)
+	s.awaitTotals(0, payerTotals{count: 201, paidToday: 200, tried: 201, spent: 200})
 }
 
 func TestACounterStartsOnceItFits(t *testing.T) {

@@ -253,8 +253,9 @@ func (t *paymentTable) replace(key, old, next uint64) {
 	}
 }
 
-// restore adds an entry, unless the table already has it or is full of newer entries. A known entry takes over an approval.
-func (t *paymentTable) restore(set, entry uint64, tick int64, isUnsaved bool) bool {
+// restore adds an entry, unless the table already has it or is full of newer entries. A known entry takes over an approval,
+// and the given marks.
+func (t *paymentTable) restore(set, entry uint64, tick int64, isUnsaved bool, taken marks) bool {
 	g, set := t.lock(set)
 	defer g.mu.Unlock()
 	first, second := g.linesFor(set, entry>>hashShift)
@@ -264,6 +265,8 @@ func (t *paymentTable) restore(set, entry uint64, tick int64, isUnsaved bool) bo
 				if marks(entry).isApproved() && !marks(known).isApproved() {
 					const final = uint64(markApproved | markSecondAmount)
 					g.put(slot{line, uint64(i)}, known&^final|entry&final, true)
+				} else if marks(entry).has(taken) && marks(known).isPaid() && !marks(known).isApproved() && !marks(entry).isApproved() {
+					g.put(slot{line, uint64(i)}, known|uint64(taken), true)
 				}
 				return false // already restored from a newer portion, or counted since startup
 			}

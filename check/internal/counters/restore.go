@@ -295,11 +295,12 @@ func (r *Restorer) addEntry(t *paymentTable, set, sets, entry uint64) {
 	}
 	first, last := t.overlappingSets(set, sets)
 	tick := r.clock.Now / tickMillis
-	if t.restore(first, entry, tick, r.isCopy) {
+	taken := marks(0).with(markDeclined, r.isCopy && !r.isRebuilt) // the copy's lists and buckets have released the amount
+	if t.restore(first, entry, tick, r.isCopy, taken) {
 		r.Payments++
 	}
 	if last != first {
-		t.restore(last, entry, tick, r.isCopy)
+		t.restore(last, entry, tick, r.isCopy, taken)
 	}
 }
 

@@ -359,9 +359,16 @@ func (s *Store) correct(sh *shard, p *Payment, c Correction) bool {
 	return true
 }
 
+// maxFeedLag is how long a sibling's check can take to arrive while that sibling answers.
+const maxFeedLag = 5 * second
+
 // setDeclined declines a payment or approves it, and reports whether that is new.
 func (s *Store) setDeclined(sh *shard, p *Payment, isDeclined bool) bool {
 	earlier := s.findPayment(p)
+	if !earlier.isCounted && p.At > max(p.Now-maxFeedLag, s.payments.lostUntil.Load()+tickMillis) {
+		s.count(sh, p) // its event is still on the way from a sibling
+		earlier = s.findPayment(p)
+	}
 	if !earlier.isCounted { // the table has dropped it
 		earlier = s.addPayment(p, p.marks().with(markDeclined, !isDeclined && !p.IsDenied))
 	}

@@ -97,6 +97,13 @@ func (s *Store) find(sh *shard, e *Event) (found entry, stored *entry) {
 	return entry{}, nil
 }
 
+// MayHaveForgotten reports whether the store would no longer know that it has applied an event.
+func (s *Store) MayHaveForgotten(e *Event) bool {
+	sh := s.lock(e.Subject)
+	defer sh.mu.Unlock()
+	return sh.recent.find(e.id()) == nil && sh.recent.mayHaveForgotten(e.id(), e.Seen, s.recentExpiry(e.Seen))
+}
+
 // Read stores a subject's values in an empty Reading, as they are without the event's payment.
 func (s *Store) Read(e *Event, into *rules.Reading) Lost {
 	w := &s.shape.Window

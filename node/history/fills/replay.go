@@ -20,8 +20,6 @@ const (
 	maxOverlap = int64(60_000)
 	// contextMillis before an old gap are read for the first checks of its payments.
 	contextMillis = day / 24
-	// storingTime lets the last checks of a pass reach their log.
-	storingTime = 100 * time.Millisecond
 )
 
 // fill closes the gaps of some counters, and puts their rules in force.
@@ -129,7 +127,7 @@ func (p *pass) choose(node risk.ID, at int64) {
 // settle returns a time up to which the nodes have stored their checks, and this node knows which it has got live.
 func (k *Keeper) settle(ctx context.Context) int64 {
 	until := k.now() + check.CounterStartLead
-	env.Pause(ctx, storingTime)
+	env.Pause(ctx, trials.StoringTime)
 	k.mu.Lock()
 	isAnyUp := len(k.siblings) > 0
 	k.mu.Unlock()

@@ -27,9 +27,10 @@ const (
 
 	// lateRecords allows for checks that are stored late, and for the clocks of siblings.
 	lateRecords = 5 * time.Second
-	// storingTime lets a check that has just been counted reach its log.
-	storingTime = 250 * time.Millisecond
 )
+
+// StoringTime lets a check that has just been counted reach its log, and the siblings.
+const StoringTime = 250 * time.Millisecond
 
 // A fill is close to the present after a ShortPass over the newest history. It stops trying after MaxLongPasses.
 const (
@@ -111,7 +112,7 @@ func (h *History) Replay(ctx context.Context, job Replay) (done []risk.ID, err e
 	var search decisions.RequestState
 	defer s.answers.Recorder.End(&search)
 	counters := h.newCounting(job, &search)
-	first := max(job.From, h.Oldest)
+	first, lastOutcome := max(job.From, h.Oldest), job.To
 	visit := func(node *nodeHistory, record *apiv1.HistoryRecord) bool {
 		if err = throttle.step(); err == nil && throttle.steps%recordsPerStep == 0 {
 			s.answers.Recorder.End(&search) // it keeps files open
@@ -119,6 +120,9 @@ func (h *History) Replay(ctx context.Context, job Replay) (done []risk.ID, err e
 		}
 		if err != nil {
 			return false
+		}
+		if record.AtMs > lastOutcome && !checklog.IsFor(checklog.Decisions|checklog.Refunds, record.Data) {
+			return true
 		}
 		if h.now = record.AtMs; job.OnRecord != nil {
 			job.OnRecord(node.id, record.AtMs)
@@ -146,9 +150,12 @@ func (h *History) Replay(ctx context.Context, job Replay) (done []risk.ID, err e
 		}
 		stop := job.Into.FollowLive()
 		defer stop()
+		followed := s.Now().UnixMilli()
 		if !job.IsUrgent {
-			env.Pause(ctx, storingTime)
+			env.Pause(ctx, StoringTime)
 		}
+		// The node has noted later outcomes. The history may still lack their checks, so they would release other amounts.
+		lastOutcome = (followed + s.Now().UnixMilli()) / 2
 	}
 	readUntil(job.To)
 	if err = cmp.Or(err, ctx.Err()); err != nil {
@@ -164,6 +171,9 @@ func (h *History) Replay(ctx context.Context, job Replay) (done []risk.ID, err e
 	}
 	if throttle.steps == 0 {
 		return done, nil
+	}
+	if job.Into.HasBuiltIns() && len(done) > 1 {
+		env.Pause(ctx, StoringTime) // a sibling's retry would count again if its event came after the merge
 	}
 	return done, job.Into.Merge()
 }
