@@ -265,7 +265,7 @@ func (t *paymentTable) restore(set, entry uint64, tick int64, isUnsaved bool, ta
 				if marks(entry).isApproved() && !marks(known).isApproved() {
 					const final = uint64(markApproved | markSecondAmount)
 					g.put(slot{line, uint64(i)}, known&^final|entry&final, true)
-				} else if marks(entry).has(taken) && marks(known).isPaid() && !marks(known).isApproved() && !marks(entry).isApproved() {
+				} else if marks(entry).has(taken) && !marks(known).has(markDenied|markDeclined) {
 					g.put(slot{line, uint64(i)}, known|uint64(taken), true)
 				}
 				return false // already restored from a newer portion, or counted since startup

@@ -366,7 +366,9 @@ const maxFeedLag = 5 * second
 func (s *Store) setDeclined(sh *shard, p *Payment, isDeclined bool) bool {
 	earlier := s.findPayment(p)
 	if !earlier.isCounted && p.At > max(p.Now-maxFeedLag, s.payments.lostUntil.Load()+tickMillis) {
-		s.count(sh, p) // its event is still on the way from a sibling
+		check := *p // its event is still on the way from a sibling
+		check.Now, check.IsPast = p.At, false
+		s.count(sh, &check)
 		earlier = s.findPayment(p)
 	}
 	if !earlier.isCounted { // the table has dropped it

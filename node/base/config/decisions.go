@@ -37,10 +37,10 @@ type Decisions struct {
 // MayGrow reports whether decisions may use more than Bytes, because that setting was left out.
 func (d *Decisions) MayGrow() bool { return d.Bytes == defaultDecisionBytes && !d.isDefaultExplicit }
 
-// setDefaults replaces unsetDecisionBytes.
 // AreStored reports whether the node stores decisions.
 func (d *Decisions) AreStored() bool { return d.Keep != 0 && d.Bytes != 0 }
 
+// setDefaults replaces unsetDecisionBytes.
 func (d *Decisions) setDefaults() {
 	d.isDefaultExplicit = d.Bytes == defaultDecisionBytes
 	if d.Bytes == unsetDecisionBytes {

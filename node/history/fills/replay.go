@@ -120,11 +120,11 @@ func (p *pass) choose(node risk.ID, at int64) {
 		return
 	}
 	p.switches.SetCountingSince(1)
-	// These bounds must be exact: a very busy subject's recent payments are soon displaced, and then nothing else tells.
+	// These bounds must be exact: a very busy subject's recent payments are soon displaced, and only the time is left.
 	p.switches.MayHaveCounted = p.isRepeat[node] && at <= gap.from+margin || at >= gap.liveSince
 }
 
-// settle returns a time up to which the nodes have stored their checks, and this node knows which it has got live.
+// settle returns a time up to which all checks are stored, and the start of each sibling's live counting is known.
 func (k *Keeper) settle(ctx context.Context) int64 {
 	until := k.now() + check.CounterStartLead
 	env.Pause(ctx, trials.StoringTime)
