@@ -60,12 +60,14 @@ func TestLibrariesRecordAListOfOutcomes(t *testing.T) {
 		checked := append(outcomeRows(d.name, 1_050, "approved", "ok"),
 			outcomeRow{order, goodMerchant, firstPhone, "declined", "ok"},
 			outcomeRow{order, goodMerchant, secondPhone, "declined", "ok"},
+			outcomeRow{d.name + "-payee", unreadableMerchant, firstPhone, "declined", "ok"},
+			outcomeRow{d.name + "-empty", goodMerchant, "", "declined", "ok"},
 			outcomeRow{d.name + "-payer", goodMerchant, "unreadable", "approved", "ok"})
 		d.sendRows(t, "checks", checked)
 		d.wantOutcomes(t, slices.Insert(checked, 500,
 			outcomeRow{d.name + "-7", goodMerchant, firstPhone, "charged_back", "ok"},
 			outcomeRow{"unchecked", goodMerchant, firstPhone, "approved", "not_recorded"},
-			outcomeRow{"bad-payee", unreadableMerchant, firstPhone, "approved", "invalid_argument"},
+			outcomeRow{"bad-parties", unreadableMerchant, "unreadable", "approved", "invalid_argument"},
 			outcomeRow{"bad-second-try", goodMerchant, "unreadable", "approved", "not_recorded"},
 			outcomeRow{d.name + "-8", goodMerchant, secondPhone, "confirmed_fraud", "not_recorded"}, // another payer's order
 			outcomeRow{"refund", goodMerchant, firstPhone, "approved", "ok"}))
@@ -160,8 +162,8 @@ func TestLibrariesSendOutcomesInFewRequestsAndInOrder(t *testing.T) {
 		"reused ids":    {rows: outcomeRows("reused", 10, "approved", "ok"), sizes: []int{10, 3, 3}},
 		"a refund":      {rows: outcomeRows("refund", 1, "approved", "ok")},
 		"one unreadable identifier": {
-			rows:  append(outcomeRows("T", 511, "approved", "ok"), outcomeRow{"bad", unreadableMerchant, firstPhone, "approved", "invalid_argument"}),
-			sizes: []int{512, 256, 256, 128, 128, 64, 64, 32, 32, 16, 16, 8, 8, 4, 4, 2, 2, 1, 1, 1},
+			rows:  append(outcomeRows("T", 511, "approved", "ok"), outcomeRow{"bad", unreadableMerchant, firstPhone, "approved", "ok"}),
+			sizes: []int{512, 256, 256, 128, 128, 64, 64, 32, 32, 16, 16, 8, 8, 4, 4, 2, 2, 1, 1, 1, 1},
 		},
 		"a forbidden caller": {rows: outcomeRows("forbidden", 100, "approved", "permission_denied"), sizes: []int{100}},
 		"a missing result":   {rows: []outcomeRow{row("unanswered", "approved", "unavailable"), row("T", "approved", "unavailable")}, sizes: []int{2}},

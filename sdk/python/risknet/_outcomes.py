@@ -18,16 +18,18 @@ class _Item:
         self.payment = payment
         self.id = str(payment.transaction_id)
         self.limit = _MAX_AUTHORIZATIONS if outcome in ("approved", "declined") else _MAX_FINDINGS
-        self.fields = outcome_fields(payment, outcome, names_payer=True)
+        self.fields = outcome_fields(payment, outcome, "payee", "payer")
         self.error: RisknetError | None = None
 
-    def omit_payer(self) -> bool:
-        """Reports whether to try again, because the payer may be what the node cannot read."""
+    def name_only(self, role: str) -> bool:
+        """Reports whether to try again, because the other party may be unreadable."""
         if not self.error or self.error.code != "invalid_argument":
             return False
-        before = self.fields
-        self.fields = outcome_fields(self.payment, before["result"], names_payer=False)
-        return self.fields != before
+        fields = outcome_fields(self.payment, self.fields["result"], role)
+        if fields == self.fields or (role == "payer" and not fields["subjects"]):
+            return False  # the id alone may be another payee's
+        self.fields = fields
+        return True
 
 
 def _request(batch: list[_Item]) -> Request:
@@ -47,7 +49,8 @@ class OutcomeSender:
     def run(self) -> list[RisknetError | None]:
         for batch in self._batches():
             self._send(batch)
-            self._send([item for item in batch if item.omit_payer()])
+            for role in ("payee", "payer"):
+                self._send([item for item in batch if item.name_only(role)])
         return [item.error for item in self._items]
 
     def _batches(self) -> Iterator[list[_Item]]:

@@ -104,10 +104,9 @@ def _encode_check(payment: Payment, is_guest: bool) -> Request:
     return Request("Checks/Check", body, body["subjects"], payment.traceparent)
 
 
-def outcome_fields(payment: Payment, outcome: Outcome, *, names_payer: bool) -> Json:
+def outcome_fields(payment: Payment, outcome: Outcome, *roles: str) -> Json:
     """An id is unique only for one payee, and several payers can try one order."""
-    roles = ("payee", "payer") if names_payer else ("payee",)
-    parties = [s for s in _subjects(payment) if s["role"] in roles]
+    parties = [s for s in _subjects(payment) if s["role"] in roles and s["value"]]
     return {"transactionId": payment.transaction_id, "result": outcome, "subjects": parties}
 
 

@@ -34,21 +34,24 @@ final class OutcomeSender {
     Item(Map.Entry<Payment, Outcome> entry) {
       payment = entry.getKey();
       outcome = entry.getValue();
-      fields = payment.toOutcome(outcome, true);
+      fields = payment.toOutcome(outcome, "payee", "payer");
     }
 
     boolean isFinding() {
       return outcome != Outcome.APPROVED && outcome != Outcome.DECLINED;
     }
 
-    /** Reports whether to try again. The payer may be what the node cannot read. */
-    boolean omitPayer() {
+    /** Reports whether to try again. The other party may be unreadable. */
+    boolean nameOnly(String role) {
       if (error == null || !error.code().equals("invalid_argument")) {
         return false;
       }
-      JsonObject before = fields;
-      fields = payment.toOutcome(outcome, false);
-      return !fields.equals(before);
+      JsonObject fewer = payment.toOutcome(outcome, role);
+      if (fewer.equals(fields) || role.equals("payer") && !fewer.has("subjects")) {
+        return false; // the id alone may be another payee's
+      }
+      fields = fewer;
+      return true;
     }
   }
 
@@ -76,7 +79,8 @@ final class OutcomeSender {
     for (int start = 0; start < all.size(); start += limit) {
       List<Item> batch = all.subList(start, Math.min(start + limit, all.size()));
       send(batch);
-      send(filter(batch, Item::omitPayer));
+      send(filter(batch, item -> item.nameOnly("payee")));
+      send(filter(batch, item -> item.nameOnly("payer")));
     }
   }
 

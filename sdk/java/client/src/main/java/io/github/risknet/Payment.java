@@ -168,11 +168,11 @@ public final class Payment {
   }
 
   /** An id is unique only for one payee, and several payers can try one order. */
-  JsonObject toOutcome(Outcome outcome, boolean namesPayer) {
+  JsonObject toOutcome(Outcome outcome, String... roles) {
     JsonObject one = Json.of("transactionId", transactionId(), "result", Json.word(outcome));
     for (JsonObject subject : Json.objects(request, "subjects")) {
-      String role = Json.text(subject, "role");
-      if (role.equals("payee") || namesPayer && role.equals("payer")) {
+      boolean isWanted = Arrays.asList(roles).contains(Json.text(subject, "role"));
+      if (isWanted && !Json.text(subject, "value").isEmpty()) {
         Json.append(one, "subjects", subject);
       }
     }
