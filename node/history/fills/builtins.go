@@ -25,6 +25,8 @@ type savedSeries struct {
 	// RepeatFrom is the time from which to read the history again once all siblings count the series, or 0. One was down, or
 	// lacked the rule. Its missing payments alone would not do, because a merge keeps the larger of two buckets.
 	RepeatFrom int64
+	// MergedAt is the end of the last fill. A crash loses its result until the counters are saved.
+	MergedAt int64
 }
 
 func (s *series) isFilled(now int64) bool { return s.Since <= now-s.reach }
@@ -128,7 +130,8 @@ func (k *Keeper) fillBuiltIns(ctx context.Context, programs []*rules.Program, gr
 			continue
 		}
 		s.percent.Store(100)
-		if s.RepeatFrom = 0; done < nodes || !areAllCounting {
+		s.MergedAt, s.RepeatFrom = k.now(), 0
+		if done < nodes || !areAllCounting {
 			s.RepeatFrom = max(1, job.From)
 		}
 		if !s.isFilled(started) {

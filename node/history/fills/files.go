@@ -78,6 +78,9 @@ func (k *Keeper) load() {
 	if data, err := os.ReadFile(filepath.Join(k.dir, manifestName)); err == nil && json.Unmarshal(data, &m) == nil {
 		k.saved, k.written, k.series = &m, data, map[string]*series{}
 		for name, saved := range m.Series {
+			if m.SavedUntil != 0 && m.SavedUntil <= saved.MergedAt {
+				saved.RepeatFrom = 1
+			}
 			k.series[name] = &series{savedSeries: saved}
 		}
 		k.publishSeries()
