@@ -179,7 +179,7 @@ func (p *OwnRulesPlan) AddTrial(trial *client.DraftTrial) {
 	text := i18n.Textf("warning: in the trial, the set stopped an extra %s of all payments, and the brake will roll back rules above %s once enough payers are known",
 		FormatTrialShare(*trial.Stopped), explain.FormatMillionths(limit))
 	p.Warnings.addWithRemedy(OwnRulesAboveStopLimit, text, problem.Remedy(
-		"if this is intended, raise the limit with --may-stop, or exempt those rules with --no-brake (brake: off in a file)",
+		"if this is intended, raise the limit with `rules publish --may-stop`, or exempt those rules with `brake: off` or `rules add --no-brake`",
 		"if this is intended, raise the limit in the form, or set brake: off in those rules"))
 }
 
