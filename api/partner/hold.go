@@ -91,7 +91,7 @@ func (h *HoldState) ViewFor(institution string) *apiv1.Hold {
 	view := &h.Hold
 	view.Received, view.Partner, view.ToDo = h.Holder == institution, h.Holder, ""
 	if view.Received {
-		view.Partner, view.ToDo = h.Asker, h.nextTask()
+		view.Partner, view.ToDo = h.Asker, h.NextTask()
 		if h.State == Asked && h.autoApprovedHours != 0 {
 			view.Hours = min(h.Hours, h.autoApprovedHours)
 		}
@@ -104,9 +104,9 @@ func (h *HoldState) ViewFor(institution string) *apiv1.Hold {
 	return view
 }
 
-// nextTask returns what the holder's settlement system has to do: one of [ToLookUpOrder], [ToHold],
+// NextTask returns what the holder's settlement system has to do: one of [ToLookUpOrder], [ToHold],
 // [ToExtend] and [ToRelease]. It is empty if there is nothing to do.
-func (h *HoldState) nextTask() string {
+func (h *HoldState) NextTask() string {
 	switch {
 	case h.State == Asked && h.AllowedBy != "":
 		return ToHold
@@ -129,9 +129,9 @@ func (h *HoldState) IsDecision(m *apiv1.PartnerMessage) bool {
 	case Held:
 		return h.isReduction(m)
 	case Refused:
-		return h.isHeld() && h.nextTask() != ToExtend
+		return h.isHeld() && h.NextTask() != ToExtend
 	case Released:
-		return h.nextTask() != ToRelease
+		return h.NextTask() != ToRelease
 	}
 	return true
 }
@@ -186,7 +186,7 @@ func (h *HoldState) WantsLonger() bool { return h.isHeld() && h.Longer == Asked 
 // hold is placed.
 func (h *HoldState) DefaultEnd(placedAt int64) int64 {
 	switch {
-	case h.isHeld() && h.nextTask() != ToExtend: // a second Held message only corrects the first, so keep the end time
+	case h.isHeld() && h.NextTask() != ToExtend: // a second Held message only corrects the first, so keep the end time
 		return h.HeldUntilMs
 	case h.isHeld() && h.Longer == Refused:
 		return h.refusedTerms.until

@@ -40,7 +40,15 @@ def answer(hold, books, held):
     if hold["toDo"] == "look_up":
         return None
     # Hold the money here, and release it at the hold's heldUntilMs.
-    return {"answer": "held", "amount": amount, "paidBy": order["paid_by"], "orderAmount": paid}
+    said = {"answer": "held", "amount": amount, "paidBy": order["paid_by"], "orderAmount": paid}
+    if hold["toDo"] == "extend":  # so a node that has not seen the extension cannot take this for a retry
+        said["untilMs"] = hold["wantedUntilMs"]
+    return said
+
+
+def is_taken(hold):
+    """Whether a hold's funds are withheld, or have gone back to the payer."""
+    return hold["state"] in ("held", "partly_held", "returned") or hold.get("reason") == "refunded"
 
 
 def settle(node, cursor, file):
@@ -50,11 +58,13 @@ def settle(node, cursor, file):
         books = {order["order"]: order for order in csv.DictReader(orders)}
     for hold in changed:
         try:
-            others = node.call("Holds/ListHolds", {"order": hold["order"], "direction": "received", "states": ["held", "partly_held"]})
-            held = sum(int(other["held"]) for other in others.get("holds", []) if other["id"] != hold["id"])
+            others = node.call("Holds/ListHolds", {"order": hold["order"], "direction": "received"})
+            held = sum(int(other["held"]) for other in others.get("holds", []) if other["id"] != hold["id"] and is_taken(other))
             said = answer(hold, books, held)
             if said:
-                node.call("Holds/AnswerHold", {"id": hold["id"], **said})
+                stored = node.call("Holds/AnswerHold", {"id": hold["id"], **said})
+                if said["answer"] == "held" and int(stored["held"]) < said["amount"]:  # an editor has lowered it
+                    print(f"order {hold['order']}: withhold only {stored['held']}", flush=True)
                 print(hold["order"], said["answer"], said.get("reason", ""), flush=True)
         except (ValueError, RisknetError) as fault:  # in the books; or it has lapsed, or somebody else has answered
             if isinstance(fault, RisknetError) and (not fault.is_refusal or fault.code in NOT_PERMITTED):

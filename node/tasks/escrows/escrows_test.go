@@ -49,6 +49,8 @@ type testNode struct {
 	holds        []*apiv1.Hold
 	holdsVersion uint64
 
+	unapprovedOrder string // its hold may have an approval at a node that is down
+
 	changes     map[int]func(*risk.ListingDetail) // by the index in states; see changeListing
 	isProtected bool
 }
@@ -78,6 +80,8 @@ func (n *testNode) Listings(tokens []*apiv1.AskedToken, now int64) (*escrow.List
 func (n *testNode) Position() (uint64, uint32)          { return n.ledgerSize, n.epoch }
 func (n *testNode) AcquirerCode(acquirer string) string { return acquirer }
 func (n *testNode) RefreshHolds(context.Context)        {}
+
+func (n *testNode) MayLackApproval(order string) bool { return order == n.unapprovedOrder }
 
 func (n *testNode) ReceivedHolds(order string) []*apiv1.Hold {
 	return slices.DeleteFunc(slices.Clone(n.holds), func(h *apiv1.Hold) bool { return h.Order != order })

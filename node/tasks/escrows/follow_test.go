@@ -5,6 +5,9 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
 	"github.com/risknet/risknet/api/escrow"
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/risk"
@@ -289,4 +292,15 @@ func TestEscrowThatANodeHasMissedDoesNotEndTheNextOne(t *testing.T) {
 	second.startEscrow("T-3", "T-4")
 	second.must(second.events.Put(slices.Collect(first.events.All())...))
 	second.advanceAndExpectState(0, escrow.Running)
+}
+
+func TestPayoutWaitsWhileAnotherNodeMayHaveApprovedAHold(t *testing.T) {
+	n := newTestNode(t)
+	n.must(n.changeOrders(escrow.Delivered, "SF-1", "T-1"))
+	n.unapprovedOrder = "T-1"
+	if err := n.changeOrders(escrow.PaidOut, "", "T-1"); status.Code(err) != codes.Unavailable {
+		t.Fatalf("got %v, want Unavailable", err)
+	}
+	n.unapprovedOrder = ""
+	n.must(n.changeOrders(escrow.PaidOut, "", "T-1"))
 }

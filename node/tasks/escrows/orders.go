@@ -145,6 +145,9 @@ func (s *Service) eventsForOrders(event *escrow.Event, numbers []string) (events
 		if err != nil {
 			return nil, err
 		}
+		if isNew && e.What == escrow.PaidOut && s.Holds.MayLackApproval(number) {
+			return nil, rpcerror.Errorf(problem.NotNow, "orders: a hold on order %s may have been approved at a node of your institution that cannot be reached; keep the funds, and retry later. A staff member can also refuse the hold at this node", number)
+		}
 		if isNew {
 			events = append(events, e)
 		}

@@ -55,6 +55,7 @@ type Inbox interface {
 type Holds interface {
 	ReceivedHolds(order string) []*apiv1.Hold
 	OrdersWithChangedHolds(after uint64) (orders []string, next uint64)
+	MayLackApproval(order string) bool
 	RefreshHolds(context.Context)
 }
 

@@ -94,8 +94,9 @@ func (s *Service) addUnlessRepeated(ctx context.Context, id string, seenMessages
 	defer s.outgoingLock.Unlock()
 	t := s.messageStore.Thread(id, s.Institution())
 	hold := partner.HoldOf(t.Messages, s.Now().UnixMilli())
-	if message.What == partner.Held && lacksApproval(hold, message) && s.isSiblingDown() {
-		return nil, rpcerror.Errorf(problem.NotNow, "id: this node has no approval of the hold, and cannot reach another node of your institution that may have one; keep the funds, and retry later. A staff member can also approve the hold at this node")
+	editorErr := s.RequireEditor(s.Caller(ctx))
+	if lacksTask(hold, message, editorErr == nil) && s.isSiblingDown() {
+		return nil, errMayBeOutdated
 	}
 	if hold == nil {
 		return nil, holdNotFoundError(id)
@@ -107,16 +108,20 @@ func (s *Service) addUnlessRepeated(ctx context.Context, id string, seenMessages
 	s.setTime(message, t.Messages)
 	if message.What == partner.Held && message.UntilMs == 0 {
 		message.UntilMs = hold.DefaultEnd(message.AtMs)
+		if editorErr == nil && hold.NextTask() == partner.ToExtend && message.Amount != hold.Held {
+			message.UntilMs = hold.HeldUntilMs // a correction leaves the extension to the settlement system
+		}
 	}
 	// A return to the payer is late if the hold has already ended in the merchant's favor.
 	message.Late = message.What == partner.Returned && partner.WentToMerchant(&hold.Hold)
 	maskFreeText(message) // before any comparison, because stored messages are masked
-	// A program's retry must not undo an editor's reduction. It gets no error, because it would release the funds.
-	if message.What == partner.Held && hold.IsReduced && hold.IsOpen() && s.RequireEditor(s.Caller(ctx)) != nil {
-		if view := s.viewHold(t); view.ToDo != partner.ToExtend || message.UntilMs <= hold.HeldUntilMs {
-			return view, nil
+	if message.What == partner.Held && editorErr != nil {
+		if isOvertaken(hold, t.Messages, message) {
+			return s.viewHold(t), nil
 		}
-		message.Amount = hold.Held // an approved extension changes only the end time
+		if hold.IsReduced { // an approved extension changes only the end time
+			message.Amount = hold.Held
+		}
 	}
 	if isRepeated(hold, t.Messages, message) {
 		return s.viewHold(t), nil
@@ -133,18 +138,38 @@ func (s *Service) addUnlessRepeated(ctx context.Context, id string, seenMessages
 		return nil, rpcerror.From(err, problem.Invalid)
 	}
 	// This comes last, so that a program whose answer is merely late is not told to become an editor.
-	if isDecision {
-		if err := s.RequireEditor(s.Caller(ctx)); err != nil {
-			return nil, rpcerror.WrongCertificate(err)
-		}
+	if isDecision && editorErr != nil {
+		return nil, rpcerror.WrongCertificate(editorErr)
 	}
 	return nil, s.signAndStore(message)
 }
 
-// lacksApproval reports whether a [partner.Held] message needs an approval that this node has not stored.
-// h is nil for an unknown hold.
-func lacksApproval(h *partner.HoldState, m *apiv1.PartnerMessage) bool {
-	return h == nil || h.WaitsForPerson() && (h.State == partner.Asked || m.UntilMs > h.HeldUntilMs)
+var errMayBeOutdated = rpcerror.Errorf(problem.NotNow, "id: this node has no such task for the hold, and cannot reach another node of your institution that may have it; keep the funds, and retry later. A staff member can also decide at this node")
+
+// lacksTask reports whether a message responds to a task that this node does not know. h is nil for an unknown hold.
+func lacksTask(h *partner.HoldState, m *apiv1.PartnerMessage, isEditor bool) bool {
+	switch {
+	case m.What == partner.Released:
+		return !isEditor && (h == nil || h.IsOpen() && h.IsDecision(m))
+	case m.What != partner.Held:
+		return false
+	case h == nil:
+		return true
+	case h.State == partner.Asked || h.State == partner.Refused:
+		return h.NextTask() != partner.ToHold
+	}
+	return h.IsOpen() && m.UntilMs > h.HeldUntilMs && h.NextTask() != partner.ToExtend
+}
+
+// isOvertaken reports whether a program's [partner.Held] message comes after an editor's reduction, or repeats an
+// earlier amount. It must change nothing and get no error, because the program would release the funds.
+func isOvertaken(h *partner.HoldState, list []partner.Message, m *apiv1.PartnerMessage) bool {
+	if task := h.NextTask(); task == partner.ToHold || task == partner.ToExtend && m.UntilMs > h.HeldUntilMs {
+		return false
+	}
+	return h.IsReduced && h.IsOpen() || slices.ContainsFunc(list, func(earlier partner.Message) bool {
+		return earlier.What == partner.Held && earlier.Amount == m.Amount && (m.Amount != h.Held || h.State == partner.Returned)
+	})
 }
 
 // addressMessage sets the hold id, sender and receiver of a message. For a refusal or permission,

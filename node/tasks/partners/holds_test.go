@@ -358,6 +358,34 @@ func TestRepeatedHeldKeepsAnEditorsReduction(t *testing.T) {
 	}
 }
 
+func TestAnEditorsChangeKeepsTheSettlementSystemInStep(t *testing.T) {
+	member := newTestMember(t)
+	request := member.newMessage(1, "acquirer", partner.Ask)
+	place := func(caller string, amount, wantAmount int64, wantState, wantTask string) {
+		t.Helper()
+		h, err := member.placeAs(caller, request.About, amount, 0)
+		if err != nil || h.Held != wantAmount || h.State != wantState || h.ToDo != wantTask {
+			t.Fatalf("got %v (%v), want %d, %s and the task %q", h, err, wantAmount, wantState, wantTask)
+		}
+	}
+	member.deliverAs("acquirer", member.signAs("acquirer", request))
+	member.answerAfterSecond(request.About, &apiv1.AnswerHoldRequest{Answer: partner.Allow})
+	place("settlement", 300, 300, partner.PartlyHeld, "")
+	place("Li", 500, 500, partner.Held, "")
+	place("settlement", 300, 500, partner.Held, "") // a retry
+
+	member.now = member.now.Add(time.Second)
+	extension := member.newMessage(1, "acquirer", partner.Extend)
+	extension.Reference, extension.UntilMs = "court 7", member.now.Add(200*time.Hour).UnixMilli()
+	member.deliverAs("acquirer", member.signAs("acquirer", extension))
+	member.answerAfterSecond(request.About, &apiv1.AnswerHoldRequest{Answer: partner.Allow})
+	place("Li", 400, 400, partner.PartlyHeld, partner.ToExtend)
+	place("settlement", 400, 400, partner.PartlyHeld, "")
+
+	member.answerAfterSecond(request.About, &apiv1.AnswerHoldRequest{Answer: partner.Returned})
+	place("settlement", 400, 400, partner.Returned, "")
+}
+
 func TestHeldIsRetryableWhileTheApprovalMayBeAtAnotherNode(t *testing.T) {
 	member := newTestMember(t)
 	nodes, _ := member.Nodes()
@@ -378,8 +406,18 @@ func TestHeldIsRetryableWhileTheApprovalMayBeAtAnotherNode(t *testing.T) {
 	wantCodes(0, codes.NotFound, codes.Unavailable)
 	member.deliverAs("acquirer", member.signAs("acquirer", request))
 	wantCodes(0, codes.FailedPrecondition, codes.Unavailable)
+	if !member.MayLackApproval(request.Orders[0]) {
+		t.Error("an escrow may pay out the order")
+	}
+	member.answerAfterSecond(request.About, &apiv1.AnswerHoldRequest{Answer: partner.Refused, Reason: "no_balance"})
+	wantCodes(0, codes.FailedPrecondition, codes.Unavailable)
 	member.answerAfterSecond(request.About, &apiv1.AnswerHoldRequest{Answer: partner.Allow})
 	wantCodes(0, codes.OK, codes.OK)
+	wantCodes(member.now.Add(200*time.Hour).UnixMilli(), codes.InvalidArgument, codes.Unavailable)
+	ctx := withCaller(t.Context(), identity.Identity{Institution: "member", Name: "settlement"})
+	if _, err := member.AnswerHold(ctx, &apiv1.AnswerHoldRequest{Id: request.About, Answer: partner.Released, Reason: "cleared"}); status.Code(err) != codes.Unavailable {
+		t.Errorf("a release without a known withdrawal got %v, want Unavailable", err)
+	}
 
 	extension := member.newMessage(1, "acquirer", partner.Extend)
 	extension.Reference, extension.UntilMs = "court 7", member.now.Add(200*time.Hour).UnixMilli()

@@ -2,6 +2,7 @@ package partners
 
 import (
 	"context"
+	"slices"
 
 	"github.com/risknet/risknet/api/partner"
 	apiv1 "github.com/risknet/risknet/api/v1"
@@ -20,6 +21,12 @@ func (s *Service) ReceivedHolds(order string) (holds []*apiv1.Hold) {
 		holds = append(holds, s.viewHold(t))
 	}
 	return holds
+}
+
+// MayLackApproval reports whether a hold on an order awaits an approval, which a node that is down may have.
+func (s *Service) MayLackApproval(order string) bool {
+	isUnapproved := func(h *apiv1.Hold) bool { return h.ToDo == partner.ToLookUpOrder }
+	return slices.ContainsFunc(s.ReceivedHolds(order), isUnapproved) && s.isSiblingDown()
 }
 
 // OrdersWithChangedHolds returns the orders whose received holds have changed since the given
