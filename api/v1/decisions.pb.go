@@ -1815,7 +1815,7 @@ const file_risknet_v1_decisions_proto_rawDesc = "" +
 	"fraudCount\x12!\n" +
 	"\frefund_count\x18\x1d \x03(\x03R\vrefundCount\x12#\n" +
 	"\rrefund_amount\x18\x1e \x03(\x03R\frefundAmount\x12\x14\n" +
-	"\x05lists\x18\x1f \x03(\tR\x05lists\"\xd2\x02\n" +
+	"\x05lists\x18\x1f \x03(\tR\x05lists\"\xd8\x02\n" +
 	"\x0ePaymentOutcome\x12\x1f\n" +
 	"\vdecision_id\x18\x01 \x01(\tR\n" +
 	"decisionId\x12%\n" +
@@ -1831,7 +1831,7 @@ const file_risknet_v1_decisions_proto_rawDesc = "" +
 	"\n" +
 	"day_end_ms\x18\t \x01(\x03R\bdayEndMs\x12\"\n" +
 	"\rmay_be_repeat\x18\n" +
-	" \x01(\bR\vmayBeRepeatJ\x04\bd\x10e\"c\n" +
+	" \x01(\bR\vmayBeRepeatJ\x04\bd\x10eJ\x04\be\x10f\"c\n" +
 	"\x12GetDecisionRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1b\n" +
 	"\tthis_node\x18\x02 \x01(\bR\bthisNode\x12 \n" +

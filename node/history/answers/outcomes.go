@@ -182,9 +182,7 @@ func (s *Service) reportToSiblings(ctx context.Context, siblings []*risk.NodeRec
 			forwarded, outcomeIndexes = append(forwarded, o), append(outcomeIndexes, i)
 		}
 		for _, d := range localResults[i].PeerAnswers {
-			byID := &apiv1.PaymentOutcome{DecisionId: d.Id, Result: o.Result, AtMs: o.AtMs, Note: o.Note, PaidFromMs: localResults[i].LastCheckAt}
-			byID.DayEndMs = o.DayEndMs
-			forwarded, outcomeIndexes = append(forwarded, byID), append(outcomeIndexes, i)
+			forwarded, outcomeIndexes = append(forwarded, localResults[i].Forwarded(o, d)), append(outcomeIndexes, i)
 		}
 	}
 	isFinding := func(o *apiv1.PaymentOutcome) bool { return !apiv1.IsAuthorizationResult(o.Result) }

@@ -1,6 +1,7 @@
 package checklog
 
 import (
+	"bytes"
 	"cmp"
 
 	"google.golang.org/protobuf/encoding/protowire"
@@ -10,19 +11,30 @@ import (
 )
 
 // The record of an outcome is 'o', an encoded apiv1.PaymentOutcome, and the institution's name in a field that the
-// message reserves. Releases up to v0.4.0 neither write nor read that field.
+// message reserves. Releases up to v0.4.0 neither write nor read that field. A copy ends with another reserved
+// field, which releases up to v0.9.0 skip.
 const (
 	outcomeKind      = 'o'
 	institutionField = 100
+	copyField        = 101
 )
 
+// copyMark cannot be the end of a name, because it has control characters.
+var copyMark = protowire.AppendVarint(protowire.AppendTag(nil, copyField, protowire.VarintType), 1)
+
+// IsCopy reports whether the record of an outcome is a decline that counts with a later check of its payment.
+func IsCopy(record []byte) bool { return bytes.HasSuffix(record, copyMark) }
+
 // EncodeOutcome returns the record of an institution's outcome.
-func EncodeOutcome(o *apiv1.PaymentOutcome, institution string) ([]byte, error) {
+func EncodeOutcome(o *apiv1.PaymentOutcome, institution string, isCopy bool) ([]byte, error) {
 	size := 1 + o.SizeVT()
 	record := make([]byte, size, size+protowire.SizeTag(institutionField)+protowire.SizeBytes(len(institution)))
 	record[0] = outcomeKind
 	_, err := o.MarshalToSizedBufferVT(record[1:])
-	return appendText(record, institutionField, institution), err
+	if record = appendText(record, institutionField, institution); isCopy {
+		record = append(record, copyMark...)
+	}
+	return record, err
 }
 
 // ReadOutcome returns nil for other kinds of records. The institution is empty in a record of an earlier release.

@@ -132,7 +132,7 @@ func (b *outcomeBatch) apply(ctx context.Context, r *outcomeReport, result *Outc
 		}
 		if !r.isLocal(c) {
 			b.forwarded[c.Source.Id] = append(b.forwarded[c.Source.Id], record)
-		} else if !b.store(record, now) {
+		} else if !b.store(record, now, r.isCopy(c)) {
 			return errNotStored
 		}
 		r.Payment.AddOutcome(c, o)
@@ -147,7 +147,7 @@ func (b *outcomeBatch) apply(ctx context.Context, r *outcomeReport, result *Outc
 	}
 	b.added.add(r)
 	if last := r.lastCheck(); last != nil {
-		result.LastCheckAt = last.AtMs
+		result.lastCheck = last.Source
 	}
 	b.archive.updateCounters(r)
 	// The outcome is stored, so its copy must not depend on whether the caller still waits.
@@ -159,13 +159,13 @@ func (b *outcomeBatch) apply(ctx context.Context, r *outcomeReport, result *Outc
 }
 
 // store returns false if the outcome cannot be stored.
-func (b *outcomeBatch) store(o *apiv1.PaymentOutcome, now int64) bool {
+func (b *outcomeBatch) store(o *apiv1.PaymentOutcome, now int64, isCopy bool) bool {
 	id, err := ParseID(o.DecisionId)
 	if err != nil {
 		return false
 	}
 	b.archive.logs.unfinished.finish(TransactionKey(o.TransactionId))
-	record, err := checklog.EncodeOutcome(o, b.institution)
+	record, err := checklog.EncodeOutcome(o, b.institution, isCopy)
 	return err == nil && b.archive.logs.Outcomes.Append(now, [2]uint64{id.Key(), resultKey(o.Result)}, record)
 }
 

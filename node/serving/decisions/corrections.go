@@ -38,15 +38,19 @@ func isCounted(c *stored.Check) bool {
 	return c.IsPayment() && c.Source.Answer.GetOtherInstitution() == nil
 }
 
-// reportDecline counts a decline if this node has the last check before it. An outcome that another node has
-// forwarded names the time of that check in PaidFromMs.
+// isCopy reports whether a decline counts with a later check than c. An outcome that another node has forwarded says
+// so with a PaidFromMs after c.
+func (r *outcomeReport) isCopy(c *stored.Check) bool {
+	return r.result == outcome.Declined && (c != r.lastCheck() || r.reported.DecisionId != "" && c.AtMs < r.reported.PaidFromMs)
+}
+
+// reportDecline counts a decline if this node has the last check before it.
 func (a *Archive) reportDecline(r *outcomeReport) {
 	last := r.lastCheck()
 	if a.OnReport == nil || r.result != outcome.Declined || last == nil {
 		return
 	}
-	isForLaterCheck := r.reported.DecisionId != "" && last.AtMs < r.reported.PaidFromMs
-	if !r.isLocal(last) || isForLaterCheck || last.IsRefused() || !slices.Contains(r.added, last) {
+	if !r.isLocal(last) || r.isCopy(last) || last.IsRefused() || !slices.Contains(r.added, last) {
 		return
 	}
 	// Several late declines can reach the same check. There cannot be more of them than checks.

@@ -11,7 +11,7 @@ func TestStartCopiesTheOutcomesOfAHalfCopiedFinding(t *testing.T) {
 	node := newTinyNode(t)
 	id := node.tryCard(t, 1, 1, "approved")
 	batch := &outcomeBatch{archive: node.Archive, institution: "acme"}
-	batch.store(&apiv1.PaymentOutcome{DecisionId: id, Result: "confirmed_fraud", AtMs: node.now}, node.now)
+	batch.store(&apiv1.PaymentOutcome{DecisionId: id, Result: "confirmed_fraud", AtMs: node.now}, node.now, false)
 	parsed, err := ParseID(id)
 	if err != nil {
 		t.Fatal(err)

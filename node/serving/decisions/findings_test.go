@@ -113,7 +113,7 @@ func TestFindingOfAnEarlierReleaseIsKept(t *testing.T) {
 	node := newTinyNode(t)
 	id := node.tryCard(t, 1, 1, "approved")
 	batch := &outcomeBatch{archive: node.Archive, institution: "acme"}
-	batch.store(&apiv1.PaymentOutcome{DecisionId: id, Result: "confirmed_fraud", AtMs: node.now}, node.now)
+	batch.store(&apiv1.PaymentOutcome{DecisionId: id, Result: "confirmed_fraud", AtMs: node.now}, node.now, false)
 	for range 2 {
 		if len(node.withOutcome(t, "confirmed_fraud")) != 1 {
 			t.Error("the fraud is not found once")

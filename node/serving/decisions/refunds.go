@@ -55,7 +55,7 @@ func (b *outcomeBatch) recordForRefund(ctx context.Context, o *apiv1.PaymentOutc
 		DecisionId: refund.Id, TransactionId: refund.Payment.TransactionId, Result: o.Result, AtMs: cmp.Or(o.AtMs, now), Note: o.Note,
 		PaidFromMs: stored.CheckOf(refund, refund).PaidAtMs(),
 	}
-	if refund.HasOutcome(o.Result) || b.store(record, now) {
+	if refund.HasOutcome(o.Result) || b.store(record, now, false) {
 		result.Decisions = 1
 	} else {
 		result.Err = errNotStored

@@ -41,6 +41,8 @@ type Replay struct {
 const (
 	generationBytes    = 24 << 20
 	replayedCheckBytes = 200 // besides its record
+	// forLaterCheck is a PaidFromMs that marks a copy; see [outcomeReport.isCopy].
+	forLaterCheck = math.MaxInt64
 )
 
 // replayedOrder holds the newest checks with one transaction id.
@@ -73,6 +75,9 @@ func (r *Replay) Add(record []byte, count func(*apiv1.Decision), fetch func(id, 
 	}
 	if o, institution := checklog.ReadOutcome(record); o != nil {
 		if institution = cmp.Or(institution, r.institution); r.WithGuests || institution == r.institution {
+			if o.PaidFromMs = 0; checklog.IsCopy(record) {
+				o.PaidFromMs = forLaterCheck
+			}
 			r.addOutcome(o, institution, fetch)
 		}
 		return
@@ -222,9 +227,8 @@ func (r *Replay) apply(order *replayedOrder, o *apiv1.PaymentOutcome) {
 	report := &outcomeReport{assignment: assignToDecision(o, named, all), reported: o, result: outcome.Parse(o.Result), local: all}
 	report.noteBefore()
 	report.added = report.Checks
-	o.PaidFromMs = 0
 	if isAboutLaterCheck(o, report.Payment, report.Checks[0]) {
-		o.PaidFromMs = math.MaxInt64 // see reportDecline
+		o.PaidFromMs = forLaterCheck
 	}
 	report.Payment.AddOutcome(report.Checks[0], stored.OutcomeOf(o))
 	r.callbacks.updateCounters(report)
@@ -234,6 +238,7 @@ func (r *Replay) apply(order *replayedOrder, o *apiv1.PaymentOutcome) {
 }
 
 // isAboutLaterCheck reports whether the outcome of c is only a copy of the result of the payment's next check.
+// The records of releases up to v0.9.0 do not say so.
 func isAboutLaterCheck(o *apiv1.PaymentOutcome, p *stored.Payment, c *stored.Check) bool {
 	position := slices.Index(p.Checks, c)
 	if position < 0 || position >= slices.Index(p.Checks, p.Last()) {

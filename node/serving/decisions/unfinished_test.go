@@ -140,9 +140,9 @@ func (n *storyNode) reportWith(sibling *storyNode, o *apiv1.PaymentOutcome) (isF
 	if err != nil {
 		n.t.Fatal(err)
 	}
-	n.tell(o, results[0].Decisions, results[0].Err, results[0].LastCheckAt)
+	n.tell(o, results[0].Decisions, results[0].Err, results[0].lastCheck.GetId())
 	for _, d := range results[0].PeerAnswers {
-		sibling.reportWith(n, &apiv1.PaymentOutcome{DecisionId: d.Id, Result: o.Result, PaidFromMs: results[0].LastCheckAt})
+		sibling.reportWith(n, results[0].Forwarded(o, d))
 	}
 	return isFromTable
 }
