@@ -130,6 +130,8 @@ func (node *outcomeNode) serve(w http.ResponseWriter, r *http.Request) {
 		case o.TransactionID == "unanswered":
 		case o.TransactionID == "elsewhere" && o.Result == "declined":
 			results = append(results, `{"error": "n3 cannot be reached now"}`)
+		case o.TransactionID == "split":
+			results = append(results, `{"decisions": 1, "error": "n3 cannot be reached now"}`)
 		default:
 			results = append(results, `{"decisions": 1}`)
 			node.recorded = append(node.recorded, o.Result)
@@ -167,6 +169,9 @@ func TestLibrariesSendOutcomesInFewRequestsAndInOrder(t *testing.T) {
 		},
 		"a forbidden caller": {rows: outcomeRows("forbidden", 100, "approved", "permission_denied"), sizes: []int{100}},
 		"a missing result":   {rows: []outcomeRow{row("unanswered", "approved", "unavailable"), row("T", "approved", "unavailable")}, sizes: []int{2}},
+		"a sibling may have another check": {
+			rows: []outcomeRow{row("split", "declined", "unavailable"), row("T", "approved", "ok")}, sizes: []int{2},
+		},
 		"each node fails once": {
 			rows:  append(outcomeRows("T", 1_000, "approved", "ok"), outcomeRows("outage", 2_500, "approved", "unavailable")...),
 			sizes: []int{1000, 1000, 1000},

@@ -81,7 +81,7 @@ class OutcomeSender:
         for item, result in zip(batch, results):
             if len(batch) > 1 and "report fewer outcomes" in result.get("error", ""):
                 crowded.append(item)
-            elif not result.get("decisions"):
+            elif result.get("error") or not result.get("decisions"):  # with both, a node lacks the outcome
                 self._fail(item, result.get("error", ""))
         self._send_halves(crowded)
 

@@ -110,8 +110,8 @@ final class OutcomeSender {
       String text = Json.text(results.get(i), "error");
       if (batch.size() > 1 && text.contains("report fewer outcomes")) {
         crowded.add(batch.get(i));
-      } else if (Json.number(results.get(i), "decisions") == 0) {
-        fail(batch.get(i), text);
+      } else if (!text.isEmpty() || Json.number(results.get(i), "decisions") == 0) {
+        fail(batch.get(i), text); // even if another node has recorded it
       }
     }
     sendHalves(crowded);
