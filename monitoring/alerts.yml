@@ -147,7 +147,7 @@ groups:
         labels: {severity: info}
         annotations:
           summary: The hub has temporarily turned off a rule.
-          log: the hub has turned rule
+          log: the hub has turned
           runbook: docs/hub/rules.md#take-it-back
       - alert: RisknetJournalDrops
         expr: increase(risknet_journal_dropped_total[15m]) > 0
@@ -294,14 +294,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot synchronize with another of its institution's nodes, so it may be missing own rules, lists, exceptions and payments."
           log: "the own exceptions may be old"
-          runbook: docs/desk/exceptions.md
+          runbook: docs/reference/alarms.md
       - alert: RisknetExceptionsEnded
         expr: risknet_alarm{alarm="exceptions_ended"} == 1
         labels: {severity: warning}
         annotations:
           summary: "Some of your exceptions on {{ $labels.instance }} no longer apply, because their token key is no longer in use."
           log: "own exceptions have no effect any more"
-          runbook: docs/desk/exceptions.md
+          runbook: docs/reference/alarms.md
       - alert: RisknetIdentityChecksFull
         expr: risknet_alarm{alarm="identity_checks_full"} == 1
         labels: {severity: critical}
@@ -517,14 +517,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot tell whether its institution is live."
           log: "reporter: is missing in node.yaml"
-          runbook: docs/hub/admit.md
+          runbook: docs/reference/alarms.md
       - alert: RisknetTokenKey
         expr: risknet_alarm{alarm="token_key"} == 1
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} is missing a token key that the network uses, and is not serving requests."
           log: "token_keys: the key of epoch"
-          runbook: docs/operate/keys.md#the-token-key
+          runbook: docs/reference/alarms.md
       - alert: RisknetHoldWaits
         expr: risknet_hold_request_age_seconds > 3600
         labels: {severity: critical}
