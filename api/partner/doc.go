@@ -99,6 +99,13 @@ var (
 type Message struct {
 	*apiv1.PartnerMessage
 	Encoded []byte
+
+	group string // see [NewMessage]
+}
+
+// NewMessage computes a request's group once, because every change to a hold reads all holds of its group.
+func NewMessage(m *apiv1.PartnerMessage, encoded []byte) Message {
+	return Message{m, encoded, GroupOf(m)}
 }
 
 // Compare compares messages by the order in which they are applied. The request or warning comes

@@ -47,7 +47,10 @@ func HoldOf(messages []Message, now int64) *HoldState {
 	h.Id, h.State, h.Order, h.Amount, h.Currency = request.About, Asked, request.Orders[0], request.Amount, request.Currency
 	h.Code, h.Words, h.Hours, h.Reference, h.WantedUntilMs = request.Code, request.Words, request.Hours, request.Reference, request.UntilMs
 	h.AskedAtMs, h.AnswerByMs = request.AtMs, request.AtMs+AnswerWithin.Milliseconds()
-	h.MerchantTokens, h.Group = request.MerchantTokens, GroupOf(request.PartnerMessage)
+	h.MerchantTokens, h.Group = request.MerchantTokens, request.group
+	if h.Group == "" {
+		h.Group = GroupOf(request.PartnerMessage)
+	}
 	for _, m := range messages[1:] {
 		_ = h.Apply(m.PartnerMessage) // ignores messages that break the rules
 	}

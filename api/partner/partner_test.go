@@ -70,7 +70,7 @@ func encodeSorted(t testing.TB, messages ...*message) []Message {
 		if err != nil {
 			t.Fatalf("%v: %v", m, err)
 		}
-		out[i] = Message{m, data}
+		out[i] = NewMessage(m, data)
 	}
 	slices.SortStableFunc(out, Compare)
 	return out

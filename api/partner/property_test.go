@@ -118,7 +118,7 @@ func FuzzRead(f *testing.F) {
 		if err != nil {
 			return
 		}
-		fuzzed := Message{m, data}
+		fuzzed := NewMessage(m, data)
 		for _, sorted := range [][]Message{{fuzzed}, append(encodeSorted(t, askMessage(), heldMessage(1, 500, 73)), fuzzed), append(encodeSorted(t, stampAtHour(0, &message{From: wallet, To: acquirer, What: Warn, Orders: []string{"A-1"}, Code: 12})), fuzzed)} {
 			slices.SortStableFunc(sorted, Compare)
 			if h := HoldOf(sorted, askedAt); h != nil {

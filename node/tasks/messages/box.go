@@ -186,7 +186,7 @@ func decodeMessage(k *apiv1.KeptMessage) (*storedMessage, error) {
 	if err := m.UnmarshalVT(encoded); err != nil || len(encoded) == 0 {
 		return nil, errors.Join(errors.New("failed to decode a message"), err)
 	}
-	return &storedMessage{KeptMessage: k, message: partner.Message{PartnerMessage: m, Encoded: encoded}, hash: sha256.Sum256(encoded)}, nil
+	return &storedMessage{KeptMessage: k, message: partner.NewMessage(m, encoded), hash: sha256.Sum256(encoded)}, nil
 }
 
 // addMessage adds a message to its thread, replacing any existing copy.
