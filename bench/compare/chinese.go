@@ -15,8 +15,6 @@ var chineseTerms = strings.NewReplacer(
 	" cores (", " 核 (", " and ", "、", " to ", " 至 ",
 	" bytes", " 字节", " allocations", " 次", " decisions", " 条", " requests", " 个请求", " % of a core", "%（单核）",
 	"no counters", "无自定义指标",
-	"interrupted after 11 minutes", "运行 11 分钟后被中断",
-	"the test node's counters overflowed", "测试节点的指标溢出", "its filter was not yet built", "其过滤器尚未建好",
 	" failed**: ", " 次失败**：", " failed**", " 次失败**", "failed", "失败", "not measured", "未测量",
 )
 

@@ -18,7 +18,7 @@ type printedFigure struct {
 // goTestTrials run benchmarks that need the inside of a package.
 func goTestTrials(o options) []trial {
 	const auditedCommands = 50_000
-	reports := o.importListingCount * 26 / 10 // by default a month, at one a second
+	reports := o.importListingCount * 26 / 100 // by default three days, at one a second
 	return []trial{
 		goTestTrial(0, "./check -run - -bench OwnRules", []printedFigure{
 			{"own-rules", "µs", `100-rules-20-facts.*?# ns/op`, 1e-3},

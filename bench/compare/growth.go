@@ -13,7 +13,7 @@ import (
 
 const growthVoters = 3
 
-var growthServerCounts = []int{3, 25, 50, 100, 170}
+var growthServerCounts = []int{3, 50, 170}
 
 func growthRowName(servers int, figure string) string {
 	return fmt.Sprintf("growth-%d-%s", servers, figure)

@@ -56,15 +56,14 @@ var pageRows = sync.OnceValue(func() (names []string) {
 
 func (m *measurement) renderWith(text string, find func(row string) *result) ([]byte, error) {
 	functions := template.FuncMap{
-		"ours":       func(name string) string { return find(name).ourFigure() },
-		"alone":      func(name string) string { return find(name).cellsAlone() },
-		"beside":     func(name string) string { return find(name).cellsBesidePeer() },
-		"runs":       func(name string) string { return find(name).runs() },
-		"file":       func(extension string) string { return filepath.Base(m.siblingPath(extension)) },
-		"conditions": func(name string) conditions { return find(name).conditions },
-		"growth":     growthRowName,
-		"tail":       tailRowName,
-		"n":          explain.FormatNumber[int],
+		"ours":   func(name string) string { return find(name).ourFigure() },
+		"alone":  func(name string) string { return find(name).cellsAlone() },
+		"beside": func(name string) string { return find(name).cellsBesidePeer() },
+		"runs":   func(name string) string { return find(name).runs() },
+		"file":   func(extension string) string { return filepath.Base(m.siblingPath(extension)) },
+		"growth": growthRowName,
+		"tail":   tailRowName,
+		"n":      explain.FormatNumber[int],
 	}
 	var page bytes.Buffer
 	err := template.Must(template.New("page").Funcs(functions).Parse(text)).Execute(&page, m.summary())
@@ -75,7 +74,6 @@ func (m *measurement) renderWith(text string, find func(row string) *result) ([]
 type summary struct {
 	conditions
 	Days             string
-	OtherMachines    map[string]string // the days on which each was used
 	SustainedSeconds float64
 	ServerCounts     []int
 	FailedRows       []string
@@ -88,9 +86,9 @@ func (m *measurement) summary() summary {
 	s := summary{conditions: m.conditions, ServerCounts: growthServerCounts}
 	s.SustainedSeconds = sustainedFactor * m.Seconds
 	s.HasPlot = len(m.plottedResults()) > 0
-	days := map[string][]string{}
+	var days []string
 	for _, r := range m.results {
-		days[r.Machine] = append(days[r.Machine], r.On)
+		days = append(days, r.On)
 		if r.Begun > len(r.Ours) {
 			s.FailedRows = append(s.FailedRows, r.Row)
 		}
@@ -100,12 +98,7 @@ func (m *measurement) summary() summary {
 			}
 		}
 	}
-	s.Days, s.OtherMachines = describeDays(days[m.Machine]), map[string]string{}
-	for machine := range days {
-		if machine != m.Machine {
-			s.OtherMachines[machine] = describeDays(days[machine])
-		}
-	}
+	s.Days = describeDays(days)
 	return s
 }
 
@@ -128,8 +121,6 @@ func (r *result) cells(figures ...string) string {
 
 func (r *result) ourFigure() string {
 	switch {
-	case len(r.Ours) > 0 && r.isFromOtherMachine:
-		return formatSpread(r.Ours, r.Unit) + " †"
 	case len(r.Ours) > 0:
 		return formatSpread(r.Ours, r.Unit)
 	case r.Begun > 0:

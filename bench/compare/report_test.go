@@ -98,7 +98,7 @@ func TestAMissingPeerIsNoFailedRun(t *testing.T) {
 func TestAPageHasOneMachine(t *testing.T) {
 	opts := testOptions(t)
 	t.Setenv("TMPDIR", t.TempDir())
-	line := `{"row":"real-unary","on":"2026-11-30","machine":"96 cores (elsewhere)","seconds":1,"unit":"checks/s","ours":[9]}` + "\n"
+	line := `{"row":"real-unary","on":"2026-11-30","machine":"96 cores (elsewhere)","commit":"abc","seconds":1,"unit":"checks/s","begun":1,"ours":[9]}` + "\n"
 	if err := os.WriteFile(filepath.Join(filepath.Dir(opts.out), "r.jsonl"), []byte(line), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -107,22 +107,23 @@ func TestAPageHasOneMachine(t *testing.T) {
 	if err := rewriteReport(opts.out); err != nil {
 		t.Fatal(err)
 	}
-	wantOnPage(t, readText(t, opts.out), "96 cores (elsewhere), on 2026-11-30", "| 9/s |")
+	wantOnPage(t, readText(t, opts.out), "96 cores (elsewhere), on 2026-11-30", "abc", "| 9/s |")
 }
 
-func TestRowsOfAnotherMachineKeepTheirMachineAndDate(t *testing.T) {
-	opts := testOptions(t)
-	lines := `{"row":"real-unary","on":"2026-11-30","machine":"old","unit":"checks/s","ours":[9]}
-{"row":"real-json","on":"2026-12-24","machine":"new","unit":"checks/s","ours":[8]}
-{"row":"real-batch","on":"2026-12-24","machine":"new","unit":"checks/s","ours":[7]}
-`
-	if err := os.WriteFile(filepath.Join(filepath.Dir(opts.out), "r.jsonl"), []byte(lines), 0o600); err != nil {
-		t.Fatal(err)
+func TestAPageRefusesRowsOfAnotherMachineOrCommit(t *testing.T) {
+	const first = `{"row":"real-unary","machine":"m","commit":"c","unit":"checks/s","begun":1,"ours":[9]}` + "\n"
+	for conditions, isSame := range map[string]bool{
+		`"machine":"m","commit":"c"`: true, `"machine":"other","commit":"c"`: false, `"machine":"m","commit":"other"`: false,
+	} {
+		opts := testOptions(t)
+		lines := first + `{"row":"real-json",` + conditions + `,"unit":"checks/s","begun":1,"ours":[8]}` + "\n"
+		if err := os.WriteFile(filepath.Join(filepath.Dir(opts.out), "r.jsonl"), []byte(lines), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if err := rewriteReport(opts.out); (err == nil) != isSame {
+			t.Errorf("%s: got the error %v", conditions, err)
+		}
 	}
-	if err := rewriteReport(opts.out); err != nil {
-		t.Fatal(err)
-	}
-	wantOnPage(t, readText(t, opts.out), "new, on 2026-12-24.", "old, on 2026-11-30.", "| 9/s † |", "| 8/s |")
 }
 
 func TestAShorterTimeAndAHigherRateAreFaster(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -26,13 +27,12 @@ type result struct {
 	Missing  string    `json:"missing,omitempty"` // why this machine cannot measure the row
 	On       string    `json:"on"`                // the day of the last run
 	conditions
-
-	isFromOtherMachine bool // than most rows of the page
 }
 
-// conditions are the machine and the sizes of a measured row. A page has the conditions of most of its rows.
+// conditions are the machine, the code and the sizes of a measured row. All rows of a page have the same.
 type conditions struct {
 	Machine      string  `json:"machine"`
+	Commit       string  `json:"commit"`
 	Seconds      float64 `json:"seconds"`
 	RedisMembers int     `json:"members"`
 	Listings     int     `json:"million"`
@@ -40,7 +40,8 @@ type conditions struct {
 }
 
 func (o *options) conditions() conditions {
-	return conditions{describeMachine(), o.runDuration.Seconds(), o.redisSetSize, o.importListingCount, o.largeListingCount}
+	commit, _ := exec.Command("git", "rev-parse", "--short=9", "HEAD").Output() // empty outside a clone
+	return conditions{describeMachine(), strings.TrimSpace(string(commit)), o.runDuration.Seconds(), o.redisSetSize, o.importListingCount, o.largeListingCount}
 }
 
 // measurement holds the raw results of one page, and keeps them in a file beside it.
@@ -56,7 +57,7 @@ func (m *measurement) siblingPath(extension string) string {
 }
 
 // openMeasurement begins a new measurement, or with --rows continues the saved one. Rows from
-// another machine or with other sizes get a page of their own, in a temporary directory.
+// another machine or commit, or with other sizes, get a page of their own, in a temporary directory.
 func openMeasurement(o options) (*measurement, error) {
 	empty := &measurement{conditions: o.conditions(), pagePath: o.out}
 	if o.rows == "" {
@@ -71,7 +72,7 @@ func openMeasurement(o options) (*measurement, error) {
 	}
 	dir, err := os.MkdirTemp("", "risknet-speed-")
 	empty.pagePath = filepath.Join(dir, filepath.Base(o.out))
-	fmt.Printf("%s is from another machine or has other sizes, so these rows go to %s\n", o.out, empty.pagePath)
+	fmt.Printf("%s has another machine, commit or size, so these rows go to %s\n", o.out, empty.pagePath)
 	return empty, err
 }
 
@@ -82,20 +83,15 @@ func loadMeasurement(pagePath string) (*measurement, error) {
 	if err != nil {
 		return nil, err
 	}
-	rows := map[conditions]int{}
 	for line := range bytes.Lines(text) {
 		r := &result{}
 		if err := json.Unmarshal(line, r); err != nil {
 			return nil, fmt.Errorf("%s, line %d: %w; remove the line and measure its row again", path, len(m.results)+1, err)
 		}
-		r.Begun = max(r.Begun, len(r.Ours)) // older files lack the count
-		m.results = append(m.results, r)
-		if rows[r.conditions]++; rows[r.conditions] > rows[m.conditions] {
-			m.conditions = r.conditions
+		if len(m.results) > 0 && r.conditions != m.conditions {
+			return nil, fmt.Errorf("%s: the row %s has another machine, commit or size than the first; remove it", path, r.Row)
 		}
-	}
-	for _, r := range m.results {
-		r.isFromOtherMachine = r.Machine != m.Machine
+		m.results, m.conditions = append(m.results, r), r.conditions
 	}
 	return m, nil
 }
