@@ -84,9 +84,10 @@ func TestLibrariesRecordAListOfOutcomes(t *testing.T) {
 	})
 	n.testnet("kill", "n2")
 	all.forEach(t, "the first node is down", func(t *testing.T, d *driver) {
-		rows := outcomeRows(d.name+"-failover", 20, "approved", "ok")
+		rows := outcomeRows(d.name+"-failover", 20, "approved", "unavailable") // n2 may have another check of each
 		d.sendRows(t, "checks", rows)
 		d.wantOutcomes(t, append(rows, outcomeRow{"maybe-at-n2", goodMerchant, firstPhone, "approved", "unavailable"}))
+		n.wantOutcomeStored(t, rows[19].id, "approved")
 	})
 }
 
