@@ -124,15 +124,17 @@ func (b *outcomeBatch) apply(ctx context.Context, r *outcomeReport, result *Outc
 	o := payment.Outcome{Result: r.result, AtMs: r.timeToStore(now)}
 	r.noteBefore()
 	r.added = filter(r.Checks, r.isNewTo)
+	last := r.lastCheck()
 	for _, c := range r.added {
 		record := &apiv1.PaymentOutcome{
 			DecisionId: c.Source.Id, TransactionId: c.Source.Payment.GetTransactionId(),
 			Result: r.reported.Result, AtMs: o.AtMs, Note: r.reported.Note, PaidFromMs: c.PaidAtMs(),
 			DayEndMs: r.reported.DayEndMs,
 		}
+		isCopy := r.result == outcome.Declined && (c != last || r.isForLaterCheck(c))
 		if !r.isLocal(c) {
 			b.forwarded[c.Source.Id] = append(b.forwarded[c.Source.Id], record)
-		} else if !b.store(record, now, r.isCopy(c)) {
+		} else if !b.store(record, now, isCopy) {
 			return errNotStored
 		}
 		r.Payment.AddOutcome(c, o)
@@ -146,7 +148,7 @@ func (b *outcomeBatch) apply(ctx context.Context, r *outcomeReport, result *Outc
 		}
 	}
 	b.added.add(r)
-	if last := r.lastCheck(); last != nil {
+	if last != nil {
 		result.lastCheck = last.Source
 	}
 	b.archive.updateCounters(r)
@@ -158,7 +160,7 @@ func (b *outcomeBatch) apply(ctx context.Context, r *outcomeReport, result *Outc
 	return err
 }
 
-// store returns false if the outcome cannot be stored.
+// store returns false if the outcome cannot be stored. For isCopy, see [checklog.IsCopy].
 func (b *outcomeBatch) store(o *apiv1.PaymentOutcome, now int64, isCopy bool) bool {
 	id, err := ParseID(o.DecisionId)
 	if err != nil {

@@ -38,10 +38,9 @@ func isCounted(c *stored.Check) bool {
 	return c.IsPayment() && c.Source.Answer.GetOtherInstitution() == nil
 }
 
-// isCopy reports whether a decline counts with a later check than c. An outcome that another node has forwarded says
-// so with a PaidFromMs after c.
-func (r *outcomeReport) isCopy(c *stored.Check) bool {
-	return r.result == outcome.Declined && (c != r.lastCheck() || r.reported.DecisionId != "" && c.AtMs < r.reported.PaidFromMs)
+// isForLaterCheck reports whether another node has forwarded the outcome, and has named a later check than c.
+func (r *outcomeReport) isForLaterCheck(c *stored.Check) bool {
+	return r.reported.DecisionId != "" && c.AtMs < r.reported.PaidFromMs
 }
 
 // reportDecline counts a decline if this node has the last check before it.
@@ -50,7 +49,7 @@ func (a *Archive) reportDecline(r *outcomeReport) {
 	if a.OnReport == nil || r.result != outcome.Declined || last == nil {
 		return
 	}
-	if !r.isLocal(last) || r.isCopy(last) || last.IsRefused() || !slices.Contains(r.added, last) {
+	if !r.isLocal(last) || r.isForLaterCheck(last) || last.IsRefused() || !slices.Contains(r.added, last) {
 		return
 	}
 	// Several late declines can reach the same check. There cannot be more of them than checks.

@@ -41,7 +41,7 @@ type Replay struct {
 const (
 	generationBytes    = 24 << 20
 	replayedCheckBytes = 200 // besides its record
-	// forLaterCheck is a PaidFromMs that marks a copy; see [outcomeReport.isCopy].
+	// forLaterCheck is a PaidFromMs that marks a copy; see [outcomeReport.isForLaterCheck].
 	forLaterCheck = math.MaxInt64
 )
 
