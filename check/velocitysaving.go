@@ -70,7 +70,7 @@ func (d *VelocityCounters) Restore(now int64) *Restorer {
 // IsRestoring reports whether a Restorer is not done yet.
 func (d *VelocityCounters) IsRestoring() bool { return d.isRestoring.Load() }
 
-// SetRecounting sets whether the payments since the last save are still missing. Answers are then as during a restore.
+// SetRecounting sets whether lost payments still have to be counted again. Answers are then as during a restore.
 func (d *VelocityCounters) SetRecounting(isRecounting bool) { d.isRecounting.Store(isRecounting) }
 
 // IsRecounting returns what was passed to SetRecounting.

@@ -15,6 +15,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/node/base/config"
 )
 
 const deniedRules = `name: fills
@@ -218,4 +219,25 @@ func TestLimitsSurviveACrashWithoutSiblings(t *testing.T) {
 	}
 	s.start("n2")
 	s.waitUntil("n2 has all payments", func() bool { return s.builtInCounts("n2") == s.tried })
+}
+
+func TestLimitsAreStaleUntilLostCountersAreFilled(t *testing.T) {
+	const limit = deniedRules + `  - {id: limit, phase: in, when: payer.count_30d > 9999, advice: deny, reason: {en: A., zh: 甲。}}
+`
+	for name, nodes := range map[string][]string{"one node": {"n1"}, "two nodes": habitNodes} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			savesNothing := func(cfg *config.Config) { cfg.Dynamics.Bytes, cfg.Dynamics.Persist = 64<<20, false }
+			s := &fillStory{habitNetwork: startTunedNetwork(t, limit, len(nodes), savesNothing), rng: rand.New(rand.NewPCG(1, 162)), up: nodes}
+			s.pay(300)
+			s.must(s.Stop())
+			clear(s.clients)
+			for _, name := range nodes {
+				s.must(s.Start(name))
+			}
+			if got := s.builtInCounts("n1"); got != s.tried {
+				t.Fatalf("after a restart, n1 counts %v, want %v", got, s.tried)
+			}
+		})
+	}
 }

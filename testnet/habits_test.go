@@ -49,12 +49,17 @@ func startCountingNetwork(t *testing.T, rules string) *habitNetwork {
 // startSizedNetwork takes dynamics.bytes.
 func startSizedNetwork(t *testing.T, rules string, counterBytes int64) *habitNetwork {
 	t.Helper()
+	return startTunedNetwork(t, rules, len(habitNodes), func(cfg *config.Config) { cfg.Dynamics.Bytes = counterBytes })
+}
+
+func startTunedNetwork(t *testing.T, rules string, nodes int, tune func(*config.Config)) *habitNetwork {
+	t.Helper()
 	n := &habitNetwork{network: &network{t: t, ctx: await.Context(t)}, clients: map[[2]string]*client.Client{}}
 	now := func() time.Time { return time.Now().Add(time.Duration(n.clockOffset.Load())) }
 	var err error
 	n.Local, err = NewLocal(n.ctx, Options{
-		Dir: quicktests.Dir(t), Nodes: 2, Voters: 1, Institutions: []string{"hub", "hub"}, Rules: []byte(rules), Now: time.Now(),
-		Tune:        func(cfg *config.Config) { cfg.Dynamics.Bytes = counterBytes },
+		Dir: quicktests.Dir(t), Nodes: nodes, Voters: 1, Institutions: slices.Repeat([]string{"hub"}, nodes), Rules: []byte(rules), Now: time.Now(),
+		Tune:        tune,
 		Environment: func(string) node.Environment { return node.Environment{Now: now} },
 	}, slog.New(slog.DiscardHandler))
 	t.Cleanup(func() {

@@ -29,6 +29,13 @@ type savedSeries struct {
 	MergedAt int64
 }
 
+// wholeHistory is the RepeatFrom of a series whose counts were lost.
+const wholeHistory = 1
+
+// isLost reports whether rules are in force without the history. One attempt to fill it ends that, because an
+// unreadable decision must not stop all payments.
+func (s *series) isLost() bool { return s.RepeatFrom == wholeHistory && !s.wasTried() }
+
 func (s *series) isFilled(now int64) bool { return s.Since <= now-s.reach }
 
 // followBuiltIns notes which built-in counters the node counts. The caller holds k.mu.
@@ -52,8 +59,8 @@ func (k *Keeper) followBuiltIns(programs []*rules.Program) {
 			switch k.series[name] = added; {
 			case !isFirst:
 				added.Since = k.now()
-			case k.wasEmpty && len(k.nodes) == 1:
-				added.RepeatFrom = 1
+			case k.wasEmpty && (len(k.nodes) == 1 || k.dir == ""): // a sibling that saves nothing may have restarted too
+				added.RepeatFrom = wholeHistory
 			}
 		}
 		k.series[name].reach = reach
@@ -74,12 +81,12 @@ func (k *Keeper) startBuiltInJobs(ctx context.Context, programs []*rules.Program
 	if k.checker.VelocityCounters().IsRestoring() {
 		return // a saved payment would not be recognized among the merged ones
 	}
-	if k.startRecount(ctx, programs); k.checker.VelocityCounters().IsRecounting() {
+	if k.startRecount(ctx, programs); k.recount.isAwaited() {
 		return
 	}
 	now, groups := k.now(), map[int]map[string]*series{}
 	for name, s := range k.series {
-		mayRepeat := s.RepeatFrom != 0 && k.siblingsCounting(name) >= len(k.nodes)-1 && now-s.FilledAt > margin
+		mayRepeat := s.isLost() || s.RepeatFrom != 0 && k.siblingsCounting(name) >= len(k.nodes)-1 && now-s.FilledAt > margin
 		if s.isBusy || s.isFilled(now) && !mayRepeat || !s.isDue() && (s.isFilled(now) || s.percent.Load() == 0) {
 			continue
 		}
@@ -112,7 +119,7 @@ func (k *Keeper) fillBuiltIns(ctx context.Context, programs []*rules.Program, gr
 	nodes := len(k.nodes)
 	for _, s := range group {
 		job.From = min(job.From, s.firstNeeded(started))
-		job.IsUrgent = job.IsUrgent || nodes == 1 && s.isFilled(started) // the node has started without its counters
+		job.IsUrgent = job.IsUrgent || nodes == 1 && s.isLost()
 	}
 	k.mu.Unlock()
 	var done int
@@ -132,7 +139,7 @@ func (k *Keeper) fillBuiltIns(ctx context.Context, programs []*rules.Program, gr
 		s.percent.Store(100)
 		s.MergedAt, s.RepeatFrom = k.now(), 0
 		if done < nodes || !areAllCounting {
-			s.RepeatFrom = max(1, job.From)
+			s.RepeatFrom = max(wholeHistory, job.From)
 		}
 		if !s.isFilled(started) {
 			s.Since, s.FilledAt = job.From, k.now()

@@ -18,10 +18,16 @@ type recount struct {
 	task
 }
 
-// oweRecount makes checks that read a limit stale, until the decisions since a time have been counted.
-func (k *Keeper) oweRecount(from int64) {
-	k.recount.from, k.recount.isOwed = min(from, k.recount.from), true // the clock may have been ahead
-	k.checker.VelocityCounters().SetRecounting(true)
+// isAwaited ends with the first attempt, because an unreadable decision must not stop all payments.
+func (r *recount) isAwaited() bool { return r.isOwed && !r.wasTried() }
+
+// publishLoss makes checks that read a limit stale while built-in counts are missing. The caller holds k.mu.
+func (k *Keeper) publishLoss() {
+	isMissing := k.recount.isAwaited() || k.wasEmpty && k.isStarting.Load()
+	for _, s := range k.series {
+		isMissing = isMissing || s.isLost()
+	}
+	k.checker.VelocityCounters().SetRecounting(isMissing)
 }
 
 // savedUntil returns the time before which the saved built-in counters have all checks. The caller holds k.mu.
@@ -48,7 +54,7 @@ func (k *Keeper) startRecount(ctx context.Context, programs []*rules.Program) {
 		} else {
 			k.recount.isOwed, k.recount.endedAt = false, k.now()
 		}
-		k.checker.VelocityCounters().SetRecounting(false) // an unreadable decision must not stop all payments
+		k.wakeUp()
 	})
 }
 

@@ -79,13 +79,13 @@ func (k *Keeper) load() {
 		k.saved, k.written, k.series = &m, data, map[string]*series{}
 		for name, saved := range m.Series {
 			if m.SavedUntil != 0 && m.SavedUntil <= saved.MergedAt {
-				saved.RepeatFrom = 1
+				saved.RepeatFrom = wholeHistory
 			}
 			k.series[name] = &series{savedSeries: saved}
 		}
 		k.publishSeries()
 		if m.SavedUntil != 0 {
-			k.oweRecount(m.SavedUntil)
+			k.recount.from, k.recount.isOwed = min(m.SavedUntil, k.recount.from), true // the clock may have been ahead
 		}
 	}
 	for _, id := range k.savedIDs() {

@@ -94,6 +94,8 @@ type task struct {
 
 func (t *task) isDue() bool { return !t.isBusy && !time.Now().Before(t.retryAt) }
 
+func (t *task) wasTried() bool { return !t.retryAt.IsZero() }
+
 func (t *task) end() { t.isBusy, t.retryAt = false, time.Now().Add(retryPause) }
 
 // Open loads the saved counters from dir, which may be empty. The checker must have no rules yet, and its built-in
@@ -109,6 +111,7 @@ func Open(e *env.Env, checker *check.Checker, dir string) *Keeper {
 	k.isStarting.Store(true)
 	k.recount.from = k.now()
 	k.load()
+	k.publishLoss()
 	return k
 }
 
@@ -189,6 +192,7 @@ func (k *Keeper) step(ctx context.Context, view *check.View, hasRules bool) {
 		k.followBuiltIns(programs.All())
 		k.isStarting.Store(false)
 		k.startBuiltInJobs(ctx, programs.All())
+		k.publishLoss()
 	}
 	groups := map[int][]*counter{}
 	for _, c := range k.counters {
