@@ -119,8 +119,9 @@ func (k *Keeper) fillBuiltIns(ctx context.Context, programs []*rules.Program, gr
 	nodes := len(k.nodes)
 	for _, s := range group {
 		job.From = min(job.From, s.firstNeeded(started))
-		job.IsUrgent = job.IsUrgent || nodes == 1 && s.isLost()
+		job.IsAwaited = job.IsAwaited || s.isLost()
 	}
+	job.IsUrgent = job.IsAwaited && nodes == 1
 	k.mu.Unlock()
 	var done int
 	history, err := k.Histories.OpenHistory(ctx, job.From)

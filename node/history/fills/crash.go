@@ -68,7 +68,7 @@ func (k *Keeper) countAgain(ctx context.Context, programs []*rules.Program, from
 		return nil
 	}
 	_, err = history.Replay(ctx, trials.Replay{
-		Into: refill, From: from, To: never, OutcomesFrom: from - day,
+		Into: refill, From: from, To: never, OutcomesFrom: from - day, IsAwaited: true,
 		OnProgress: func(uint32) error { return nil },
 	})
 	return err

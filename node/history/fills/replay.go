@@ -151,6 +151,7 @@ func (k *Keeper) replayGaps(ctx context.Context, group []*counter) error {
 			job.From, job.To = min(job.From, gap.from), max(job.To, min(gap.liveSince, never-maxOverlap)+maxOverlap)
 		}
 		job.OutcomesFrom = min(job.OutcomesFrom, firstNeeded(&c.definition.Window, started))
+		job.IsAwaited = job.IsAwaited || c.Stage() == check.CounterBehind
 		passes, definitions = append(passes, p), append(definitions, c.definition)
 	}
 	k.mu.Unlock()

@@ -56,7 +56,9 @@ type Replay struct {
 	From, To int64
 	// OutcomesFrom is the time of the oldest check whose authorization matters. It may precede From.
 	OutcomesFrom int64
-	// IsUrgent says that rules are in force without this history. The replay then waits for no check to be stored.
+	// IsAwaited says that checks are stale until the replay ends. It then leaves no pauses for them.
+	IsAwaited bool
+	// IsUrgent says that the replay need not wait for the newest checks to be stored.
 	IsUrgent bool
 	// OnRecord, if not nil, is called before each record.
 	OnRecord func(node risk.ID, at int64)
@@ -108,7 +110,7 @@ func (h *History) Now() time.Time { return time.UnixMilli(h.now) }
 
 // Replay counts the records of a period. It returns the nodes whose records it has read to the end.
 func (h *History) Replay(ctx context.Context, job Replay) (done []risk.ID, err error) {
-	s, throttle := h.service, pacer{ctx: ctx, workStart: time.Now()}
+	s, throttle := h.service, pacer{ctx: ctx, workStart: time.Now(), isOff: job.IsAwaited}
 	var search decisions.RequestState
 	defer s.answers.Recorder.End(&search)
 	counters := h.newCounting(job, &search)

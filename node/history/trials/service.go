@@ -166,17 +166,18 @@ type pacer struct {
 	ctx       context.Context
 	workStart time.Time
 	steps     int
+	isOff     bool
 }
 
 func (p *pacer) step() error {
 	if p.steps++; p.steps%64 != 0 || time.Since(p.workStart) < trialRunDuration {
 		return nil
 	}
-	if !env.Pause(p.ctx, trialPauseDuration) {
-		return p.ctx.Err()
+	if !p.isOff {
+		env.Pause(p.ctx, trialPauseDuration)
 	}
 	p.workStart = time.Now()
-	return nil
+	return p.ctx.Err()
 }
 
 func (s *Service) TryRules(ctx context.Context, req *apiv1.TryRulesRequest) (*apiv1.TrialResult, error) {
