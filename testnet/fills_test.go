@@ -232,12 +232,18 @@ func TestLimitsAreStaleUntilLostCountersAreFilled(t *testing.T) {
 			s.pay(300)
 			s.must(s.Stop())
 			clear(s.clients)
-			for _, name := range nodes {
+			// A node does not wait for a sibling that is down, so only the last one to start must be complete at once.
+			for _, name := range slices.Backward(nodes) {
 				s.must(s.Start(name))
+				s.waitUntil("the node answers", func() bool {
+					_, err := s.clientAt("hub", name).RuleSets(s.ctx)
+					return err == nil
+				})
 			}
 			if got := s.builtInCounts("n1"); got != s.tried {
 				t.Fatalf("after a restart, n1 counts %v, want %v", got, s.tried)
 			}
+			s.waitUntil("the first node has all payments", func() bool { return s.builtInCounts(nodes[len(nodes)-1]) == s.tried })
 		})
 	}
 }
