@@ -15,7 +15,6 @@ var chineseTerms = strings.NewReplacer(
 	" cores (", " 核 (", " and ", "、", " to ", " 至 ",
 	" bytes", " 字节", " allocations", " 次", " decisions", " 条", " requests", " 个请求", " % of a core", "%（单核）",
 	"no counters", "无自定义指标",
-	"interrupted after 32 minutes", "运行 32 分钟后被中断",
 	" failed**: ", " 次失败**：", " failed**", " 次失败**", "failed", "失败", "not measured", "未测量",
 )
 
