@@ -2,7 +2,7 @@
 version: "2"
 run:
   # The long tests are linted too, and the helpers that only they call are not taken for unused.
-  build-tags: [guides, chaos, examples, upgrade, warehouse, hive, profiling]
+  build-tags: [guides, chaos, examples, upgrade, warehouse, hive]
 linters:
   exclusions:
     # Errors of Close, of removing files and of printing to a terminal.

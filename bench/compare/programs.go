@@ -32,7 +32,7 @@ func (paths programPaths) set(value string) (err error) {
 	return err
 }
 
-// current returns the program of this tree, optimized like a release. The caller removes it.
+// current returns the program of this tree. The caller removes it.
 func (paths programPaths) current(ctx context.Context) (*program, error) {
 	dir, err := os.MkdirTemp("", "risknet-compare-")
 	if err != nil {
@@ -42,7 +42,7 @@ func (paths programPaths) current(ctx context.Context) (*program, error) {
 		return &program{dir: dir, path: path}, nil
 	}
 	p := &program{dir: dir, path: filepath.Join(dir, "risknet")}
-	if err := run(ctx, "go", "build", "-pgo=cmd/risknet/release.pgo", "-o", p.path, "./cmd/risknet"); err != nil {
+	if err := run(ctx, "go", "build", "-o", p.path, "./cmd/risknet"); err != nil {
 		p.remove()
 		return nil, err
 	}

@@ -189,8 +189,7 @@ func (r *release) programEntries(arch, dir string) (entries []entry, err error) 
 // whatever the local Go settings are.
 func (r *release) build(platform string) error {
 	goos, arch, _ := strings.Cut(platform, "/")
-	cmd := r.command("go", "build", "-trimpath", "-buildvcs=auto", "-ldflags=-s -w", "-pgo=cmd/risknet/release.pgo",
-		"-o", r.programPath(platform, "")+"/", "./cmd/...")
+	cmd := r.command("go", "build", "-trimpath", "-buildvcs=auto", "-ldflags=-s -w", "-o", r.programPath(platform, "")+"/", "./cmd/...")
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOOS="+goos, "GOARCH="+arch, "GOAMD64=v1", "GOARM64=v8.0")
 	return cmd.Run()
 }
