@@ -78,7 +78,7 @@ type importRun struct {
 func (im *Importer) Run(ctx context.Context, rows *RowReader) (ImportResult, error) {
 	if unread := rows.UnreadTables(); im.Sync && !im.Anyway && len(unread) > 0 {
 		return ImportResult{}, problem.Errorf("sync: the tables in sheets %s were skipped, so their listings would be lifted; %s", strings.Join(unread, ", "),
-			problem.Remedy("add --sheet all, or add --yes if those sheets are not part of the list",
+			problem.Remedy("add --sheet all, or add --anyway if those sheets are not part of the list",
 				"enter “all” under “Worksheet”, or remove the sheets that are not part of the list"))
 	}
 	clone := *im

@@ -30,6 +30,7 @@ var (
 	_ problem.Fielded  = (*NothingChangedError)(nil)
 	_ problem.Remote   = (*CallError)(nil)
 	_ problem.Remote   = (*RefusedError)(nil)
+	_ problem.Remote   = (*ShrunkError)(nil)
 	_ problem.Remote   = (*NothingChangedError)(nil)
 	_ apiv1.RawEncoder = (*rawBatch)(nil)
 	_ apiv1.RawDecoder = (*rawAnswers)(nil)

@@ -58,6 +58,9 @@ func (e *ShrunkError) Error() string { return e.message().Error() }
 // ProblemField returns the field that the error is about. It is for this module's use.
 func (e *ShrunkError) ProblemField() string { return problem.FieldOf(e.message()) }
 
+// ProblemParts returns the error's remedies. It is for this module's use.
+func (e *ShrunkError) ProblemParts() problem.Parts { return problem.PartsOf(e.message()) }
+
 // Chinese is like Error, but in Chinese.
 func (e *ShrunkError) Chinese() string { return problem.Chinese(e.message()) }
 
@@ -71,15 +74,15 @@ func (e *ShrunkError) cause() error {
 			e.Dropped)
 	}
 	if e.Unnamed && !e.Other {
-		return problem.Errorf("sync: the file lacks %d of your %d current listings; they were not lifted; some have no list name, so if they came from a pipe, first import that list again with --source NAME; if they belong to this list and the file is complete, add --yes",
+		return problem.Errorf("sync: the file lacks %d of your %d current listings; they were not lifted; some have no list name, so if they came from a pipe, first import that list again with --source NAME; if they belong to this list and the file is complete, add --anyway",
 			e.Dropped, e.Stood)
 	}
 	if e.Other {
-		return problem.Errorf("sync: the file lacks %d of your listings and has only newer ones, so it seems to be another list with the same name; the old listings were not lifted; use --source to give each list its own name, or replace the old list by importing an empty file with --yes and then importing this file again",
+		return problem.Errorf("sync: the file lacks %d of your listings and has only newer ones, so it seems to be another list with the same name; the old listings were not lifted; use --source to give each list its own name, or replace the old list by importing an empty file with --anyway and then importing this file again",
 			e.Dropped)
 	}
-	return problem.Errorf("sync: the file has %d entries and lacks more than half of the %d current listings, so it may be truncated; the %d missing listings were not lifted; if the file is complete, add --yes",
-		e.Held, e.Stood, e.Dropped)
+	return problem.Errorf("sync: the file has %d entries and lacks more than half of the %d current listings, so it may be truncated; the %d missing listings were not lifted; %s",
+		e.Held, e.Stood, e.Dropped, problem.Remedy("if the file is complete, add --anyway", "if the file is complete, sync it at the command line"))
 }
 
 // minDroppedForOtherList is how many listings must be missing before a file can be treated as a

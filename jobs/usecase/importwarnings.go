@@ -193,7 +193,7 @@ func (w *Warnings) addPredictedShrinkage(shrunk *client.ShrunkError) {
 		w.add(WarnWouldBeHeld, i18n.Textf("sync: the import would fail and keep the %s listings that are missing from the file, because the file seems to be another list with the same name; give each list its own name with --source",
 			i18n.Number(shrunk.Dropped)))
 	default:
-		w.add(WarnWouldBeHeld, i18n.Textf("sync: the import lifts the missing listings only with --yes, and fails otherwise; the file is missing %s of %s current listings, so it may be truncated",
+		w.add(WarnWouldBeHeld, i18n.Textf("sync: the import lifts the missing listings only with --anyway, and fails otherwise; the file is missing %s of %s current listings, so it may be truncated",
 			i18n.Number(shrunk.Dropped), i18n.Number(shrunk.Stood)))
 	}
 }

@@ -131,7 +131,7 @@ func (p *ImportPlan) guardOwnListSize(list *ownList, read *ImportResult) error {
 	uncarried := list.uncarriedEntries()
 	mayBeDamaged := read.Own*2 < list.uncomparedEntries() || read.Own < uncarried && read.Rejected > 0
 	if p.request.Sync && !p.request.Anyway && mayBeDamaged {
-		return problem.Errorf("sync: the file has %d entries and would replace %d, so nothing was changed; check the file, or add --yes", read.Own, uncarried)
+		return problem.Errorf("sync: the file has %d entries and would replace %d, so nothing was changed; check the file, or add --anyway", read.Own, uncarried)
 	}
 	return nil
 }

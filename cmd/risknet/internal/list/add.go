@@ -51,7 +51,7 @@ JSON: the same as for "risknet list import".`,
 	kind := cli.KindFlag(cmd, "kind of the identifier")
 	flags := cmd.Flags()
 	flags.BoolVar(&o.request.DryRun, "dry-run", false, "show what the report would change, but report nothing")
-	flags.BoolVar(&o.request.Anyway, "yes", false, "do not ask for confirmation")
+	flags.BoolVar(&o.yes, "yes", false, "do not ask for confirmation")
 	o.addCommonFlags(cmd)
 	for _, f := range shared.ReportFlags {
 		// With --origin, the listing would belong to another list, whose --sync would lift it.
