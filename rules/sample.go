@@ -88,6 +88,7 @@ func (r *reviewedRule) readsAny(names []string) bool {
 // count tries the rule on one payment, and counts the result in t.
 func (r *reviewedRule) count(t *tally, factTable *factCatalog, f *Facts) {
 	t.tried++
+	f.Counters = r.readings
 	if r.test != nil {
 		if r.test(f) {
 			t.fired++

@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -16,15 +17,28 @@ func (p *Program) SpendingLimits() (limits []*Rule) {
 		return nil
 	}
 	for _, r := range p.rules {
-		isLimit := p.table.followsPaid(r.ast.NativeRep().Expr(), true)
-		if r.amount != nil {
-			isLimit = isLimit || p.table.followsPaid(r.amount.ast.NativeRep().Expr(), false)
-		}
-		if isLimit && r.Mode == On && r.Advice > risk.Observe {
+		if p.capsPaidAmount(r) && r.Mode == On && r.Advice > risk.Observe {
 			limits = append(limits, r.Rule)
 		}
 	}
 	return limits
+}
+
+func (p *Program) capsPaidAmount(r *compiledRule) bool {
+	return p.table.followsPaid(r.ast.NativeRep().Expr(), true) ||
+		r.amount != nil && p.table.followsPaid(r.amount.ast.NativeRep().Expr(), false)
+}
+
+// emptyPaidCounters returns the paid counters among facts, as they are at a subject's first payment. Without
+// them, a limit that requires its counter to be present would stop no payment of the sample.
+func emptyPaidCounters(facts []*fact) (readings []Reading) {
+	for _, f := range facts {
+		if f.counter != nil && f.counter.Only == Paid {
+			readings = append(readings, Reading{ID: f.counter.ID, Present: true})
+		}
+	}
+	slices.SortFunc(readings, func(a, b Reading) int { return cmp.Compare(a.ID, b.ID) })
+	return readings
 }
 
 // reversingOperand maps an operator to the position of the operand whose rise lowers the result.

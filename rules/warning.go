@@ -23,6 +23,8 @@ type Warning struct {
 	Rule string // id of the rule
 	Line int    // line of the rule in its file
 	Text string // what is wrong, and what to do
+	// StopsMany is set if the rule stops a large share of ordinary payments.
+	StopsMany bool
 
 	chinese string // the translation of Text
 }
@@ -89,6 +91,7 @@ type reviewedRule struct {
 	test          flagFunc               // nil if the rule needs the cel-go interpreter
 	celProgram    cel.Program            // the interpreted rule, if test is nil
 	reads         []*fact                // distinct inputs of the rule, in source order
+	readings      []Reading              // its declared counters in the sample
 	warned        bool                   // the rule already has a warning
 	stopsMany     bool                   // it stops a large share of ordinary payments
 	dividesByZero bool                   // it has a warning about a divisor
@@ -112,6 +115,9 @@ func newReview(p *Program) *review {
 				rule.reads = append(rule.reads, f)
 			}
 		}))
+		if p.capsPaidAmount(r) {
+			rule.readings = emptyPaidCounters(rule.reads)
+		}
 		v.rules = append(v.rules, rule)
 	}
 	return v
@@ -119,7 +125,8 @@ func newReview(p *Program) *review {
 
 func (v *review) warn(r *reviewedRule, format string, args ...any) {
 	r.warned = true
-	v.warnings = append(v.warnings, Warning{Rule: r.ID, Line: r.Line, Text: fmt.Sprintf(format, args...), chinese: i18n.Textf(format, args...).Chinese()})
+	v.warnings = append(v.warnings, Warning{Rule: r.ID, Line: r.Line, Text: fmt.Sprintf(format, args...), StopsMany: r.stopsMany,
+		chinese: i18n.Textf(format, args...).Chinese()})
 }
 
 // isImpossible reports whether the rule is provably never true. It returns false for a rule that

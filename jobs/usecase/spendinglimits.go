@@ -2,6 +2,7 @@ package usecase
 
 import (
 	"slices"
+	"sync"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/i18n"
@@ -52,16 +53,21 @@ func isWatching(brake *apiv1.BrakeStatus, id string) bool {
 func (p *OwnRulesPlan) NeedsTrial() bool { return len(p.untriedLimits) > 0 }
 
 // exemptLimits exempts each new spending limit that has stopped at most limitPPM payments per million. trial may be nil.
+// A trial on few payments can miss a mistake, so the limit must also pass the lint's sample of ordinary payments.
 func (p *OwnRulesPlan) exemptLimits(trial *apiv1.TrialResult, limitPPM uint32) {
 	reach := trial.GetReach()
 	total := reach.GetPayments().GetPayments()
 	hasRun := total > 0 || trial != nil && !reach.GetEndedEarly() && len(reach.GetMissing()) == 0
+	lint := sync.OnceValue(p.RuleWarnings)
 	for _, id := range p.untriedLimits {
+		stopsMany := func(w rules.Warning) bool { return w.Rule == id && w.StopsMany }
 		switch share := stoppedShareOf(trial, id); {
 		case !hasRun:
 			p.noteWatched(id, i18n.Textf("its trial was skipped or has failed"))
 		case share > limitPPM:
 			p.noteWatched(id, i18n.Textf("it stopped %s of all payments in its trial, and the brake allows %s", FormatTrialShare(share), explain.FormatMillionths(limitPPM)))
+		case slices.ContainsFunc(lint(), stopsMany):
+			p.noteWatched(id, i18n.Textf("it would stop many ordinary payments, so its amounts may be in yuan instead of fen"))
 		default:
 			p.Call.ExemptLimits = append(p.Call.ExemptLimits, id)
 			p.Warnings.add(LimitIsExempt, i18n.Textf("the spending limit %s is exempt from the brake; to keep it under the brake, add brake: on", id))

@@ -35,6 +35,11 @@ func dailyLimit(amount int, fields string) []byte {
 	return setWithRule(fmt.Sprint("payer.paid_amount_today + payment.amount > ", amount), fields)
 }
 
+func counterLimit(amount int) []byte {
+	set := setWithRule(fmt.Sprint("counters.today.present && counters.today.amount + payment.amount > ", amount), "")
+	return append(set, "counters: {today: {by: payer, only: paid, window: day}}\n"...)
+}
+
 // trialStopping returns a trial in which one rule has stopped some of 1,000 payments.
 func trialStopping(rule string, payments uint64) *client.DraftTrial {
 	return &client.DraftTrial{Result: &apiv1.TrialResult{
@@ -45,10 +50,11 @@ func trialStopping(rule string, payments uint64) *client.DraftTrial {
 
 func TestSpendingLimitIsExemptOnlyAfterATrial(t *testing.T) {
 	const id, exempt, watched = "own/daily", usecase.LimitIsExempt, usecase.LimitIsWatched
-	limit, otherLimit, passed := dailyLimit(1000, ""), dailyLimit(2000, ""), trialStopping(id, 10)
+	limit, otherLimit, passed := dailyLimit(100_000, ""), dailyLimit(200_000, ""), trialStopping(id, 10)
 	watching := &apiv1.BrakeStatus{State: "watching"}
 	braked := &apiv1.BrakeStatus{State: "watching", Rules: []*apiv1.BrakeRule{{Rule: id, BrakedAtMs: 1}}}
-	empty := nodeWith(nil, nil)
+	empty, noPayments := nodeWith(nil, nil), &client.DraftTrial{Result: &apiv1.TrialResult{}}
+	inYuan := dailyLimit(1000, "")
 	for name, c := range map[string]struct {
 		node       storedOwnRules
 		source     []byte
@@ -58,20 +64,25 @@ func TestSpendingLimitIsExemptOnlyAfterATrial(t *testing.T) {
 		wantNote   usecase.WarningKind
 	}{
 		"passed":                   {empty, limit, 0, passed, true, exempt},
-		"no payments yet":          {empty, limit, 0, &client.DraftTrial{Result: &apiv1.TrialResult{}}, true, exempt},
+		"no payments yet":          {empty, limit, 0, noPayments, true, exempt},
+		"in yuan":                  {empty, inYuan, 0, noPayments, false, watched},
+		"in yuan, a quiet trial":   {empty, inYuan, 0, trialStopping(id, 0), false, watched},
+		"a counter":                {empty, counterLimit(100_000), 0, noPayments, true, exempt},
+		"a counter, in yuan":       {empty, counterLimit(1000), 0, noPayments, false, watched},
+		"low, and exempt before":   {nodeWith(inYuan, watching, id), inYuan, 0, noPayments, true, ""},
 		"another rule stops many":  {empty, limit, 0, trialStopping("own/other", 900), true, exempt},
 		"stopped too many":         {empty, limit, 0, trialStopping(id, 11), false, watched},
 		"within a raised limit":    {empty, limit, 50_000, trialStopping(id, 11), true, exempt},
 		"skipped":                  {empty, limit, 0, nil, false, watched},
 		"out of time":              {empty, limit, 0, &client.DraftTrial{Result: &apiv1.TrialResult{Reach: &apiv1.Reach{EndedEarly: true}}}, false, watched},
-		"brake: on":                {empty, dailyLimit(1000, ", brake: on"), 0, passed, false, watched},
+		"brake: on":                {empty, dailyLimit(100_000, ", brake: on"), 0, passed, false, watched},
 		"no limit":                 {empty, setWithRule("payment.amount > 1000", ""), 0, passed, false, ""},
 		"an earlier release":       {storedOwnRules{&apiv1.OwnRulesStatus{}}, limit, 0, passed, false, watched},
 		"unchanged, without trial": {nodeWith(limit, watching, id), limit, 0, nil, true, ""},
-		"brake: off was removed":   {nodeWith(dailyLimit(1000, ", brake: off"), watching), limit, 0, nil, true, ""},
+		"brake: off was removed":   {nodeWith(dailyLimit(100_000, ", brake: off"), watching), limit, 0, nil, true, ""},
 		"changed, without trial":   {nodeWith(limit, watching, id), otherLimit, 0, nil, false, watched},
 		"changed and tried":        {nodeWith(limit, watching, id), otherLimit, 0, passed, true, exempt},
-		"leaves shadow mode":       {nodeWith(dailyLimit(1000, ", mode: shadow"), watching), limit, 0, passed, true, exempt},
+		"leaves shadow mode":       {nodeWith(dailyLimit(100_000, ", mode: shadow"), watching), limit, 0, passed, true, exempt},
 		"compared with itself":     {nodeWith(limit, watching), limit, 0, passed, false, watched},
 		"braked and unchanged":     {nodeWith(limit, braked), limit, 0, passed, false, ""},
 		"braked and corrected":     {nodeWith(limit, braked), otherLimit, 0, passed, true, exempt},
