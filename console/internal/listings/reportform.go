@@ -163,6 +163,7 @@ func (r *submittedReport) request(triedAt, now time.Time) (request usecase.Impor
 	}
 	request.HasChosenExpiry = r.values.Get("expires") != triedAt.Add(defaultListingPeriod).Format(time.DateOnly)
 	request.HasChosenOrigin = r.values.Get("origin") != "" || r.values.Get("source") != ""
+	request.Sync = request.Input.Options.Format.Source() != "" // each edition of a sanctions list is complete
 	request.Exact = r.values.Get("exact") != ""
 	// A task cannot ask, so it fails, and the user chooses the table in the form.
 	request.AskCodeTable = func(ambiguous *client.AmbiguousTypeError) (risk.CodeTable, error) { return 0, ambiguous }
