@@ -94,7 +94,7 @@ func (im *Importer) sampleNewRecords(ctx context.Context, rows *RowReader) (*rec
 			batch.moveNewRecords(ctx, im, sample)
 		}
 		switch {
-		case report.hasOrigin:
+		case report.hasOrigin, sample.omits(parts[0].token.Token, nil):
 		case isLong:
 			batch.add(im.Keys, report, parts)
 		default:
