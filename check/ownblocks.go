@@ -1,6 +1,7 @@
 package check
 
 import (
+	"cmp"
 	"iter"
 	"slices"
 
@@ -53,4 +54,14 @@ func (v *View) ChangedOwnBlocks(old *View, now int64) iter.Seq[Key] {
 			}
 		}
 	}
+}
+
+// OwnBlockSince returns when a token last got an own block that is still in force, or zero.
+func (v *View) OwnBlockSince(k Key, now int64) (since int64) {
+	for _, set := range v.blockSets() {
+		if e := set.Lookup(k); e.isBlock(now) {
+			since = max(since, cmp.Or(e.Since, e.Changed))
+		}
+	}
+	return since
 }

@@ -105,6 +105,7 @@ var notSharedReasons = func() map[string]i18n.Text {
 		"own_control_ended":   i18n.Textf("exceptions are private to your institution"),
 		"own_rules_braked":    i18n.Textf("a rule change is not about a listing"),
 		"rules_altered":       i18n.Textf("the entry is about a rule, not a listing"),
+		"outcomes_unmatched":  i18n.Textf("the entry is about outcomes, not a listing"),
 		"own_rules_lost":      i18n.Textf("a rule change is not about a listing"),
 	}
 }()

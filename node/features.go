@@ -108,6 +108,7 @@ func (n *Node) openFeatures() (err error) {
 		resp.Recording = n.features.recordingFor(ctx, n.disk)
 		if callerOf(ctx).Institution == f.env.Institution() {
 			resp.OwnControls = f.ownControls.Status()
+			resp.HistoryCopies = f.answers.Copies.Status()
 			resp.Counters = n.rules.memory.status(f.fills.Status())
 		}
 		if req.Process != "" {
@@ -155,6 +156,9 @@ func (n *Node) openFeatures() (err error) {
 	if f.answers, err = answers.Open(f.env, n.disk.readOnlyReason, n.keys); err != nil {
 		return err
 	}
+	f.imports.Copies = f.answers.Copies
+	f.answers.OnUnmatched, f.answers.LostAt = f.inbox.NoteUnmatchedOutcome, f.losses.LostAt
+	f.answers.AwaitCounters = func(ctx context.Context) error { return waitForRecount(ctx, n.checker) }
 	if err = f.followTokenKeys(n.store, n.checker, n.ready); err != nil {
 		return err
 	}

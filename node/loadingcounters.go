@@ -34,6 +34,16 @@ func waitForCounters(ctx context.Context, checker *check.Checker) error {
 	return nil
 }
 
+// waitForRecount is like waitForCounters, but also waits for the checks that a crash has taken from the counters.
+func waitForRecount(ctx context.Context, checker *check.Checker) error {
+	for counters := checker.VelocityCounters(); counters != nil && (counters.IsRestoring() || counters.IsRecounting()); {
+		if !env.Pause(ctx, loadingPollInterval) {
+			return ctx.Err()
+		}
+	}
+	return nil
+}
+
 // decisionsServer delays outcomes until the counters are loaded.
 type decisionsServer struct {
 	apiv1.DecisionsServer

@@ -187,6 +187,8 @@ func (m *metrics) registerDecisions(f *features) {
 		func() float64 { return float64(f.answers.Stats().LeftOut) })
 	m.gauge("risknet_decisions_lost_total", "Payment outcomes and non-allow decisions that could not be stored because the disk was slow, full or failing.",
 		func() float64 { return float64(f.answers.Stats().Lost) })
+	m.gauge("risknet_history_lag_seconds", "Time since this node last had all decisions, outcomes and findings of your other nodes.",
+		func() float64 { return f.answers.Copies.Lag().Seconds() })
 }
 
 // registerPartners adds the waiting times of hold requests and of messages to other institutions.

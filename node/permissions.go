@@ -116,6 +116,7 @@ var permissions = []Permission{
 	{"/risknet.v1.SharedRecords/CopyRecords", scopeNone, scopeNone, scopeNone, scopeNone, scopeOwn},
 	{"/risknet.v1.Siblings/CopyNow", scopeNone, scopeNone, scopeNone, scopeNone, scopeOwn},
 	{"/risknet.v1.Siblings/FollowPayments", scopeNone, scopeNone, scopeNone, scopeNone, scopeOwn},
+	{"/risknet.v1.Siblings/CopyLogs", scopeNone, scopeNone, scopeNone, scopeNone, scopeOwn},
 	{"/risknet.v1.Siblings/ListCounters", scopeNone, scopeNone, scopeNone, scopeNone, scopeOwn},
 	{"/risknet.v1.Siblings/CopyCounter", scopeNone, scopeNone, scopeNone, scopeNone, scopeOwn},
 	{"/risknet.v1.Siblings/AwaitCopy", scopeOwn, scopeOwn, scopeNone, scopeOwn, scopeNone},

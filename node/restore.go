@@ -173,7 +173,7 @@ func kindsToRestore(cfg *config.Config, b *backup.Backup, o RestoreOptions) ([]b
 	case m.Institution != institution:
 		return nil, nil
 	}
-	// Two nodes with the same stored answers would count each payment twice.
+	// A kind that is not copied is about one node, such as its alerts.
 	isOfOtherNode := func(kind backup.Kind) bool { return !kind.IsCopied && m.Node != cfg.Name }
 	return slices.DeleteFunc(slices.Clone(m.Kinds), isOfOtherNode), nil
 }
@@ -238,7 +238,7 @@ func installState(cfg *config.Config) error {
 func unpackOwnData(ctx context.Context, cfg *config.Config, b *backup.Backup, kinds []backup.Kind) error {
 	var needed uint64
 	for _, kind := range kinds {
-		needed += uint64(kind.Bytes() + mergedBytes(cfg, &kind))
+		needed += uint64(kind.Bytes() + mergedBytes(&kind))
 	}
 	free, err := system.FreeBytes(cfg.Data)
 	if err != nil {
@@ -251,18 +251,10 @@ func unpackOwnData(ctx context.Context, cfg *config.Config, b *backup.Backup, ki
 }
 
 // mergedBytes returns how much the node writes when it merges an unpacked kind. Most kinds are written a second
-// time. The files of answers are only moved, and the node's newer answers are appended to them.
-func mergedBytes(cfg *config.Config, kind *backup.Kind) (bytes int64) {
-	if kind.Name != "answers" {
-		return kind.Bytes()
+// time. The files of answers are only moved.
+func mergedBytes(kind *backup.Kind) int64 {
+	if kind.Name == "answers" {
+		return 0
 	}
-	for _, log := range []string{"advised", "allowed"} {
-		files, _ := os.ReadDir(filepath.Join(cfg.Data, "decisions", log)) // a missing log has no answers
-		for _, file := range files {
-			if info, err := file.Info(); err == nil {
-				bytes += info.Size()
-			}
-		}
-	}
-	return bytes
+	return kind.Bytes()
 }

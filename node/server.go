@@ -22,6 +22,7 @@ import (
 	"github.com/risknet/risknet/node/base/env"
 	"github.com/risknet/risknet/node/base/siblings"
 	"github.com/risknet/risknet/node/controls/countersync"
+	"github.com/risknet/risknet/node/history/copies"
 	"github.com/risknet/risknet/node/history/fills"
 	"github.com/risknet/risknet/node/history/subjectindex"
 	"github.com/risknet/risknet/node/replica/registry"
@@ -60,7 +61,7 @@ func (n *Node) newServer(checks *serving.Service) *grpc.Server {
 	apiv1.RegisterDraftsServer(server, conflicts.DraftsServer{DraftsServer: n.features.drafts, Log: n.features.steps})
 	apiv1.RegisterImportsServer(server, n.features.imports)
 	apiv1.RegisterSharedRecordsServer(server, n.features.shared)
-	apiv1.RegisterSiblingsServer(server, siblingsServer{siblings.Service{Env: n.features.env}, n.features.counterSync, n.features.fills})
+	apiv1.RegisterSiblingsServer(server, siblingsServer{siblings.Service{Env: n.features.env}, n.features.counterSync, n.features.fills, n.features.answers.Copies})
 	apiv1.RegisterOwnDataServer(server, n.features.backups)
 	apiv1.RegisterOwnDataNodesServer(server, n.features.losses)
 	apiv1.RegisterActivityServer(server, &subjectindex.Service{
@@ -201,7 +202,11 @@ type siblingsServer struct {
 	siblings.Service
 	*countersync.Keeper
 	*counterFills
+	*historyCopies
 }
 
-// counterFills gives the embedded field another name than Keeper.
-type counterFills = fills.Keeper
+// These give the embedded fields other names than Keeper.
+type (
+	counterFills  = fills.Keeper
+	historyCopies = copies.Keeper
+)

@@ -85,7 +85,7 @@ func (n *Node) alarms() []error {
 	if problem := loadError(&n.recovery.founding.waitReason); problem != nil && n.Head().Size == 0 {
 		raised = append(raised, problem)
 	}
-	raised = slices.Concat(raised, n.features.losses.Alarms(), n.rules.off.alarms(), n.replication.alarms())
+	raised = slices.Concat(raised, n.features.losses.Alarms(), n.features.answers.Copies.Alarms(), n.rules.off.alarms(), n.replication.alarms())
 	return slices.DeleteFunc(raised, func(err error) bool { return err == nil })
 }
 

@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/risknet/risknet/api/rpcerror"
 	"github.com/risknet/risknet/api/stored"
@@ -16,9 +15,6 @@ import (
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/risk/payment"
 )
-
-// unverifiedTimeout keeps a node that is down from delaying a failed identity check for long.
-const unverifiedTimeout = time.Second
 
 // unverifiedPayments takes a payment out of paid_count_today and paid_amount_today if its payer has failed the
 // identity check.
@@ -32,12 +28,7 @@ func (u unverifiedPayments) RecordFailure(ctx context.Context, named *check.Quer
 	if err := waitForCounters(ctx, u.checker); err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, unverifiedTimeout)
-	defer cancel()
-	found, isComplete, err := u.stored.SearchTransaction(ctx, named.Institution, named.Payment.TransactionID)
-	if err != nil {
-		return err
-	}
+	found, isComplete := u.stored.SearchTransaction(ctx, named.Institution, named.Payment.TransactionID)
 	if p := paymentAwaitingIdentity(found, named); p != nil {
 		for _, c := range p.Checks {
 			correctCounters(u.checker, c.Source, check.Unverified)

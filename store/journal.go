@@ -71,6 +71,7 @@ type journalCounts struct {
 	Cursor                uint64 // see Journal.Cursor
 	Rules                 string `json:",omitempty"` // see SetRules
 	Forgotten             int64  `json:",omitempty"` // see Journal.Forgotten
+	OwnSince, CopiesSince int64  `json:",omitempty"` // see Journal.WatchedSince
 
 	Newest    int64     `json:",omitempty"` // latest date of a note or alert; see LimitDates
 	DateLimit dateLimit `json:",omitzero"`

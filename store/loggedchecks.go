@@ -211,3 +211,18 @@ func (j *Journal) Forget(until int64) error {
 	}
 	return j.sync()
 }
+
+// WatchedSince returns the times from which the journal has raised the alerts of this node's checks, and of its
+// siblings'. Earlier alerts were up to other journals. copies is zero before [Journal.BeginWatching].
+func (j *Journal) WatchedSince() (own, copies int64) {
+	counts := j.counts.Load()
+	return counts.OwnSince, counts.CopiesSince
+}
+
+// BeginWatching sets [Journal.WatchedSince], in Unix milliseconds.
+func (j *Journal) BeginWatching(own, copies int64) error {
+	return j.update(func(t *journalTxn) error {
+		t.counts.OwnSince, t.counts.CopiesSince = own, copies
+		return nil
+	})
+}

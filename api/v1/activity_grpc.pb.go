@@ -34,7 +34,7 @@ const (
 type ActivityClient interface {
 	// GetActivity adds up the newest payments of a subject at all nodes of the institution.
 	GetActivity(ctx context.Context, in *GetActivityRequest, opts ...grpc.CallOption) (*SubjectActivity, error)
-	// FindAnswers is how the nodes ask each other for that.
+	// FindAnswers is not implemented. Nodes up to v0.10.0 call it on each other.
 	FindAnswers(ctx context.Context, in *FindAnswersRequest, opts ...grpc.CallOption) (*FindAnswersResponse, error)
 }
 
@@ -75,7 +75,7 @@ func (c *activityClient) FindAnswers(ctx context.Context, in *FindAnswersRequest
 type ActivityServer interface {
 	// GetActivity adds up the newest payments of a subject at all nodes of the institution.
 	GetActivity(context.Context, *GetActivityRequest) (*SubjectActivity, error)
-	// FindAnswers is how the nodes ask each other for that.
+	// FindAnswers is not implemented. Nodes up to v0.10.0 call it on each other.
 	FindAnswers(context.Context, *FindAnswersRequest) (*FindAnswersResponse, error)
 	mustEmbedUnimplementedActivityServer()
 }

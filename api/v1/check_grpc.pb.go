@@ -214,14 +214,14 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// Alerts notifies the node's own institution of changes that affect payments that this node has
+// Alerts notifies the node's own institution of changes that affect payments that any of its nodes has
 // checked. This data never leaves the institution.
 type AlertsClient interface {
 	// WatchAlerts streams the existing alerts after a cursor, in order. If follow is set, it also
 	// streams new alerts. After a disconnect, resume from the last cursor that you received.
 	WatchAlerts(ctx context.Context, in *WatchAlertsRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[Alert], error)
-	// ListAlerts returns up to 256 of this node's alerts. Call each of your institution's nodes in
-	// turn, passing the cursor that the previous node returned.
+	// ListAlerts returns up to 256 of this node's alerts. Each of your nodes raises the alerts of all
+	// your payments, so one suffices. The cursor has a part for each node.
 	ListAlerts(ctx context.Context, in *ListAlertsRequest, opts ...grpc.CallOption) (*ListAlertsResponse, error)
 }
 
@@ -266,14 +266,14 @@ func (c *alertsClient) ListAlerts(ctx context.Context, in *ListAlertsRequest, op
 // All implementations must embed UnimplementedAlertsServer
 // for forward compatibility.
 //
-// Alerts notifies the node's own institution of changes that affect payments that this node has
+// Alerts notifies the node's own institution of changes that affect payments that any of its nodes has
 // checked. This data never leaves the institution.
 type AlertsServer interface {
 	// WatchAlerts streams the existing alerts after a cursor, in order. If follow is set, it also
 	// streams new alerts. After a disconnect, resume from the last cursor that you received.
 	WatchAlerts(*WatchAlertsRequest, grpc.ServerStreamingServer[Alert]) error
-	// ListAlerts returns up to 256 of this node's alerts. Call each of your institution's nodes in
-	// turn, passing the cursor that the previous node returned.
+	// ListAlerts returns up to 256 of this node's alerts. Each of your nodes raises the alerts of all
+	// your payments, so one suffices. The cursor has a part for each node.
 	ListAlerts(context.Context, *ListAlertsRequest) (*ListAlertsResponse, error)
 	mustEmbedUnimplementedAlertsServer()
 }

@@ -939,10 +939,9 @@ type GetDecisionRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// 32 hex digits.
 	Id string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	// Look only at the node that is asked. Nodes ask each other so.
+	// Has no effect: each node has the records of all.
 	ThisNode bool `protobuf:"varint,2,opt,name=this_node,json=thisNode,proto3" json:"this_node,omitempty"`
-	// For nodes, which ask each other on behalf of a caller: only what this institution may see.
-	// Others leave it out.
+	// Leave it out, or name the caller's institution.
 	Institution   string `protobuf:"bytes,3,opt,name=institution,proto3" json:"institution,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1023,9 +1022,9 @@ type ListDecisionsRequest struct {
 	After string `protobuf:"bytes,10,opt,name=after,proto3" json:"after,omitempty"`
 	// At most so many decisions; zero means 100. A node gives at most 1,000.
 	Limit uint32 `protobuf:"varint,11,opt,name=limit,proto3" json:"limit,omitempty"`
-	// Look only at the node that is asked. Nodes ask each other so.
+	// Has no effect: each node has the records of all.
 	ThisNode bool `protobuf:"varint,12,opt,name=this_node,json=thisNode,proto3" json:"this_node,omitempty"`
-	// For nodes; see GetDecisionRequest.
+	// See GetDecisionRequest.
 	Institution string `protobuf:"bytes,13,opt,name=institution,proto3" json:"institution,omitempty"`
 	// Also the checks of refunds, unless outcome is set. They are left out otherwise, so that no program takes
 	// one for the payment whose transaction id it carries.
@@ -1172,7 +1171,7 @@ type ListDecisionsResponse struct {
 	// How many answers of the time that was asked for are not kept: those of allow for which
 	// the node had no time, and any for which its disk had no room.
 	LeftOut uint64 `protobuf:"varint,3,opt,name=left_out,json=leftOut,proto3" json:"left_out,omitempty"`
-	// Nodes of the institution that did not answer. What they hold is missing here.
+	// Nodes of the institution whose records this node has not been able to copy yet.
 	Unreachable []string `protobuf:"bytes,4,rep,name=unreachable,proto3" json:"unreachable,omitempty"`
 	// Since when what the filter asks for is kept. Of older answers some or all are gone.
 	KeptFromMs int64 `protobuf:"varint,5,opt,name=kept_from_ms,json=keptFromMs,proto3" json:"kept_from_ms,omitempty"`
@@ -1185,8 +1184,10 @@ type ListDecisionsResponse struct {
 	// If it is not zero, outcomes recorded before this time were deleted for lack of space. Findings are kept,
 	// unless a release up to v0.6.0 deleted them.
 	OutcomesFromMs int64 `protobuf:"varint,9,opt,name=outcomes_from_ms,json=outcomesFromMs,proto3" json:"outcomes_from_ms,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The periods within the search whose decisions may be missing.
+	Missing       []*MissingHistory `protobuf:"bytes,10,rep,name=missing,proto3" json:"missing,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ListDecisionsResponse) Reset() {
@@ -1282,6 +1283,77 @@ func (x *ListDecisionsResponse) GetOutcomesFromMs() int64 {
 	return 0
 }
 
+func (x *ListDecisionsResponse) GetMissing() []*MissingHistory {
+	if x != nil {
+		return x.Missing
+	}
+	return nil
+}
+
+// MissingHistory is a period whose decisions may have been lost, as after the restore of an institution's only node.
+type MissingHistory struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Zero if all earlier decisions are missing too.
+	FromMs int64 `protobuf:"varint,1,opt,name=from_ms,json=fromMs,proto3" json:"from_ms,omitempty"`
+	ToMs   int64 `protobuf:"varint,2,opt,name=to_ms,json=toMs,proto3" json:"to_ms,omitempty"`
+	// If it is set, nothing was lost: this node has stopped answering. If it still answers checks, their decisions
+	// are missing.
+	SilentNode    string `protobuf:"bytes,3,opt,name=silent_node,json=silentNode,proto3" json:"silent_node,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MissingHistory) Reset() {
+	*x = MissingHistory{}
+	mi := &file_risknet_v1_decisions_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MissingHistory) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MissingHistory) ProtoMessage() {}
+
+func (x *MissingHistory) ProtoReflect() protoreflect.Message {
+	mi := &file_risknet_v1_decisions_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MissingHistory.ProtoReflect.Descriptor instead.
+func (*MissingHistory) Descriptor() ([]byte, []int) {
+	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *MissingHistory) GetFromMs() int64 {
+	if x != nil {
+		return x.FromMs
+	}
+	return 0
+}
+
+func (x *MissingHistory) GetToMs() int64 {
+	if x != nil {
+		return x.ToMs
+	}
+	return 0
+}
+
+func (x *MissingHistory) GetSilentNode() string {
+	if x != nil {
+		return x.SilentNode
+	}
+	return ""
+}
+
 // FindEarlierTokensRequest has at most 1,000 subjects.
 type FindEarlierTokensRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1293,7 +1365,7 @@ type FindEarlierTokensRequest struct {
 
 func (x *FindEarlierTokensRequest) Reset() {
 	*x = FindEarlierTokensRequest{}
-	mi := &file_risknet_v1_decisions_proto_msgTypes[8]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1305,7 +1377,7 @@ func (x *FindEarlierTokensRequest) String() string {
 func (*FindEarlierTokensRequest) ProtoMessage() {}
 
 func (x *FindEarlierTokensRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_decisions_proto_msgTypes[8]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1318,7 +1390,7 @@ func (x *FindEarlierTokensRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindEarlierTokensRequest.ProtoReflect.Descriptor instead.
 func (*FindEarlierTokensRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{8}
+	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *FindEarlierTokensRequest) GetSubjects() []*Subject {
@@ -1339,7 +1411,7 @@ type FindEarlierTokensResponse struct {
 
 func (x *FindEarlierTokensResponse) Reset() {
 	*x = FindEarlierTokensResponse{}
-	mi := &file_risknet_v1_decisions_proto_msgTypes[9]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1351,7 +1423,7 @@ func (x *FindEarlierTokensResponse) String() string {
 func (*FindEarlierTokensResponse) ProtoMessage() {}
 
 func (x *FindEarlierTokensResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_decisions_proto_msgTypes[9]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1364,7 +1436,7 @@ func (x *FindEarlierTokensResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindEarlierTokensResponse.ProtoReflect.Descriptor instead.
 func (*FindEarlierTokensResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{9}
+	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *FindEarlierTokensResponse) GetSubjects() []*Subject {
@@ -1378,9 +1450,9 @@ func (x *FindEarlierTokensResponse) GetSubjects() []*Subject {
 type ReportOutcomesRequest struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Outcomes []*PaymentOutcome      `protobuf:"bytes,1,rep,name=outcomes,proto3" json:"outcomes,omitempty"`
-	// Look only at the node that is asked. Nodes ask each other so.
+	// Has no effect: each node has the records of all.
 	ThisNode bool `protobuf:"varint,2,opt,name=this_node,json=thisNode,proto3" json:"this_node,omitempty"`
-	// For nodes; see GetDecisionRequest.
+	// See GetDecisionRequest.
 	Institution   string `protobuf:"bytes,3,opt,name=institution,proto3" json:"institution,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1388,7 +1460,7 @@ type ReportOutcomesRequest struct {
 
 func (x *ReportOutcomesRequest) Reset() {
 	*x = ReportOutcomesRequest{}
-	mi := &file_risknet_v1_decisions_proto_msgTypes[10]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1400,7 +1472,7 @@ func (x *ReportOutcomesRequest) String() string {
 func (*ReportOutcomesRequest) ProtoMessage() {}
 
 func (x *ReportOutcomesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_decisions_proto_msgTypes[10]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1413,7 +1485,7 @@ func (x *ReportOutcomesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportOutcomesRequest.ProtoReflect.Descriptor instead.
 func (*ReportOutcomesRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{10}
+	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ReportOutcomesRequest) GetOutcomes() []*PaymentOutcome {
@@ -1447,7 +1519,7 @@ type ReportOutcomesResponse struct {
 
 func (x *ReportOutcomesResponse) Reset() {
 	*x = ReportOutcomesResponse{}
-	mi := &file_risknet_v1_decisions_proto_msgTypes[11]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1459,7 +1531,7 @@ func (x *ReportOutcomesResponse) String() string {
 func (*ReportOutcomesResponse) ProtoMessage() {}
 
 func (x *ReportOutcomesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_decisions_proto_msgTypes[11]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1472,7 +1544,7 @@ func (x *ReportOutcomesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportOutcomesResponse.ProtoReflect.Descriptor instead.
 func (*ReportOutcomesResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{11}
+	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ReportOutcomesResponse) GetResults() []*PaymentOutcomeResult {
@@ -1486,18 +1558,20 @@ type PaymentOutcomeResult struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// How many decisions it was noted for: one payment may have been asked about several times.
 	Decisions uint32 `protobuf:"varint,1,opt,name=decisions,proto3" json:"decisions,omitempty"`
-	// Why it was not noted. With decisions above zero: why others may lack it, because a node
-	// of the institution did not answer. Say it again later.
+	// Why it was not noted.
 	Error string `protobuf:"bytes,2,opt,name=error,proto3" json:"error,omitempty"`
 	// The payment has no stored decision; see Decision.only_finding.
-	OnlyFinding   bool `protobuf:"varint,3,opt,name=only_finding,json=onlyFinding,proto3" json:"only_finding,omitempty"`
+	OnlyFinding bool `protobuf:"varint,3,opt,name=only_finding,json=onlyFinding,proto3" json:"only_finding,omitempty"`
+	// The outcome is stored, but its payment may be at a node that does not answer. It takes effect once that node's
+	// decisions are copied. decisions is 1. If it then fits no payment, the inbox says so.
+	Waiting       bool `protobuf:"varint,4,opt,name=waiting,proto3" json:"waiting,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *PaymentOutcomeResult) Reset() {
 	*x = PaymentOutcomeResult{}
-	mi := &file_risknet_v1_decisions_proto_msgTypes[12]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1509,7 +1583,7 @@ func (x *PaymentOutcomeResult) String() string {
 func (*PaymentOutcomeResult) ProtoMessage() {}
 
 func (x *PaymentOutcomeResult) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_decisions_proto_msgTypes[12]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1522,7 +1596,7 @@ func (x *PaymentOutcomeResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PaymentOutcomeResult.ProtoReflect.Descriptor instead.
 func (*PaymentOutcomeResult) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{12}
+	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *PaymentOutcomeResult) GetDecisions() uint32 {
@@ -1546,6 +1620,13 @@ func (x *PaymentOutcomeResult) GetOnlyFinding() bool {
 	return false
 }
 
+func (x *PaymentOutcomeResult) GetWaiting() bool {
+	if x != nil {
+		return x.Waiting
+	}
+	return false
+}
+
 // FindPaymentsRequest has at most 1,000 transaction ids.
 type FindPaymentsRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
@@ -1560,7 +1641,7 @@ type FindPaymentsRequest struct {
 
 func (x *FindPaymentsRequest) Reset() {
 	*x = FindPaymentsRequest{}
-	mi := &file_risknet_v1_decisions_proto_msgTypes[13]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1572,7 +1653,7 @@ func (x *FindPaymentsRequest) String() string {
 func (*FindPaymentsRequest) ProtoMessage() {}
 
 func (x *FindPaymentsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_decisions_proto_msgTypes[13]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1585,7 +1666,7 @@ func (x *FindPaymentsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindPaymentsRequest.ProtoReflect.Descriptor instead.
 func (*FindPaymentsRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{13}
+	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *FindPaymentsRequest) GetTransactionIds() []string {
@@ -1619,7 +1700,7 @@ type FindPaymentsResponse struct {
 
 func (x *FindPaymentsResponse) Reset() {
 	*x = FindPaymentsResponse{}
-	mi := &file_risknet_v1_decisions_proto_msgTypes[14]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1631,7 +1712,7 @@ func (x *FindPaymentsResponse) String() string {
 func (*FindPaymentsResponse) ProtoMessage() {}
 
 func (x *FindPaymentsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_decisions_proto_msgTypes[14]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1644,7 +1725,7 @@ func (x *FindPaymentsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindPaymentsResponse.ProtoReflect.Descriptor instead.
 func (*FindPaymentsResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{14}
+	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *FindPaymentsResponse) GetFound() []*FoundPayments {
@@ -1668,7 +1749,7 @@ type FoundPayments struct {
 
 func (x *FoundPayments) Reset() {
 	*x = FoundPayments{}
-	mi := &file_risknet_v1_decisions_proto_msgTypes[15]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1680,7 +1761,7 @@ func (x *FoundPayments) String() string {
 func (*FoundPayments) ProtoMessage() {}
 
 func (x *FoundPayments) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_decisions_proto_msgTypes[15]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1693,7 +1774,7 @@ func (x *FoundPayments) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FoundPayments.ProtoReflect.Descriptor instead.
 func (*FoundPayments) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{15}
+	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *FoundPayments) GetAnswers() []*Decision {
@@ -1851,7 +1932,7 @@ const file_risknet_v1_decisions_proto_rawDesc = "" +
 	"\x05limit\x18\v \x01(\rR\x05limit\x12\x1b\n" +
 	"\tthis_node\x18\f \x01(\bR\bthisNode\x12 \n" +
 	"\vinstitution\x18\r \x01(\tR\vinstitution\x12!\n" +
-	"\fwith_refunds\x18\x0e \x01(\bR\vwithRefunds\"\xe2\x02\n" +
+	"\fwith_refunds\x18\x0e \x01(\bR\vwithRefunds\"\x98\x03\n" +
 	"\x15ListDecisionsResponse\x122\n" +
 	"\tdecisions\x18\x01 \x03(\v2\x14.risknet.v1.DecisionR\tdecisions\x12\x12\n" +
 	"\x04next\x18\x02 \x01(\tR\x04next\x12\x19\n" +
@@ -1862,7 +1943,14 @@ const file_risknet_v1_decisions_proto_rawDesc = "" +
 	"\x0fallowed_from_ms\x18\x06 \x01(\x03R\rallowedFromMs\x12&\n" +
 	"\x0fadvised_from_ms\x18\a \x01(\x03R\radvisedFromMs\x12(\n" +
 	"\x10searched_from_ms\x18\b \x01(\x03R\x0esearchedFromMs\x12(\n" +
-	"\x10outcomes_from_ms\x18\t \x01(\x03R\x0eoutcomesFromMs\"K\n" +
+	"\x10outcomes_from_ms\x18\t \x01(\x03R\x0eoutcomesFromMs\x124\n" +
+	"\amissing\x18\n" +
+	" \x03(\v2\x1a.risknet.v1.MissingHistoryR\amissing\"_\n" +
+	"\x0eMissingHistory\x12\x17\n" +
+	"\afrom_ms\x18\x01 \x01(\x03R\x06fromMs\x12\x13\n" +
+	"\x05to_ms\x18\x02 \x01(\x03R\x04toMs\x12\x1f\n" +
+	"\vsilent_node\x18\x03 \x01(\tR\n" +
+	"silentNode\"K\n" +
 	"\x18FindEarlierTokensRequest\x12/\n" +
 	"\bsubjects\x18\x01 \x03(\v2\x13.risknet.v1.SubjectR\bsubjects\"L\n" +
 	"\x19FindEarlierTokensResponse\x12/\n" +
@@ -1872,11 +1960,12 @@ const file_risknet_v1_decisions_proto_rawDesc = "" +
 	"\tthis_node\x18\x02 \x01(\bR\bthisNode\x12 \n" +
 	"\vinstitution\x18\x03 \x01(\tR\vinstitution\"T\n" +
 	"\x16ReportOutcomesResponse\x12:\n" +
-	"\aresults\x18\x01 \x03(\v2 .risknet.v1.PaymentOutcomeResultR\aresults\"m\n" +
+	"\aresults\x18\x01 \x03(\v2 .risknet.v1.PaymentOutcomeResultR\aresults\"\x87\x01\n" +
 	"\x14PaymentOutcomeResult\x12\x1c\n" +
 	"\tdecisions\x18\x01 \x01(\rR\tdecisions\x12\x14\n" +
 	"\x05error\x18\x02 \x01(\tR\x05error\x12!\n" +
-	"\fonly_finding\x18\x03 \x01(\bR\vonlyFinding\"y\n" +
+	"\fonly_finding\x18\x03 \x01(\bR\vonlyFinding\x12\x18\n" +
+	"\awaiting\x18\x04 \x01(\bR\awaiting\"y\n" +
 	"\x13FindPaymentsRequest\x12'\n" +
 	"\x0ftransaction_ids\x18\x01 \x03(\tR\x0etransactionIds\x12 \n" +
 	"\vinstitution\x18\x02 \x01(\tR\vinstitution\x12\x17\n" +
@@ -1906,7 +1995,7 @@ func file_risknet_v1_decisions_proto_rawDescGZIP() []byte {
 	return file_risknet_v1_decisions_proto_rawDescData
 }
 
-var file_risknet_v1_decisions_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
+var file_risknet_v1_decisions_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
 var file_risknet_v1_decisions_proto_goTypes = []any{
 	(*Decision)(nil),                  // 0: risknet.v1.Decision
 	(*CounterReading)(nil),            // 1: risknet.v1.CounterReading
@@ -1916,53 +2005,55 @@ var file_risknet_v1_decisions_proto_goTypes = []any{
 	(*GetDecisionRequest)(nil),        // 5: risknet.v1.GetDecisionRequest
 	(*ListDecisionsRequest)(nil),      // 6: risknet.v1.ListDecisionsRequest
 	(*ListDecisionsResponse)(nil),     // 7: risknet.v1.ListDecisionsResponse
-	(*FindEarlierTokensRequest)(nil),  // 8: risknet.v1.FindEarlierTokensRequest
-	(*FindEarlierTokensResponse)(nil), // 9: risknet.v1.FindEarlierTokensResponse
-	(*ReportOutcomesRequest)(nil),     // 10: risknet.v1.ReportOutcomesRequest
-	(*ReportOutcomesResponse)(nil),    // 11: risknet.v1.ReportOutcomesResponse
-	(*PaymentOutcomeResult)(nil),      // 12: risknet.v1.PaymentOutcomeResult
-	(*FindPaymentsRequest)(nil),       // 13: risknet.v1.FindPaymentsRequest
-	(*FindPaymentsResponse)(nil),      // 14: risknet.v1.FindPaymentsResponse
-	(*FoundPayments)(nil),             // 15: risknet.v1.FoundPayments
-	nil,                               // 16: risknet.v1.Decision.OwnFactsEntry
-	(*Payment)(nil),                   // 17: risknet.v1.Payment
-	(*Subject)(nil),                   // 18: risknet.v1.Subject
-	(*CheckResponse)(nil),             // 19: risknet.v1.CheckResponse
+	(*MissingHistory)(nil),            // 8: risknet.v1.MissingHistory
+	(*FindEarlierTokensRequest)(nil),  // 9: risknet.v1.FindEarlierTokensRequest
+	(*FindEarlierTokensResponse)(nil), // 10: risknet.v1.FindEarlierTokensResponse
+	(*ReportOutcomesRequest)(nil),     // 11: risknet.v1.ReportOutcomesRequest
+	(*ReportOutcomesResponse)(nil),    // 12: risknet.v1.ReportOutcomesResponse
+	(*PaymentOutcomeResult)(nil),      // 13: risknet.v1.PaymentOutcomeResult
+	(*FindPaymentsRequest)(nil),       // 14: risknet.v1.FindPaymentsRequest
+	(*FindPaymentsResponse)(nil),      // 15: risknet.v1.FindPaymentsResponse
+	(*FoundPayments)(nil),             // 16: risknet.v1.FoundPayments
+	nil,                               // 17: risknet.v1.Decision.OwnFactsEntry
+	(*Payment)(nil),                   // 18: risknet.v1.Payment
+	(*Subject)(nil),                   // 19: risknet.v1.Subject
+	(*CheckResponse)(nil),             // 20: risknet.v1.CheckResponse
 }
 var file_risknet_v1_decisions_proto_depIdxs = []int32{
-	17, // 0: risknet.v1.Decision.payment:type_name -> risknet.v1.Payment
-	18, // 1: risknet.v1.Decision.subjects:type_name -> risknet.v1.Subject
-	19, // 2: risknet.v1.Decision.answer:type_name -> risknet.v1.CheckResponse
+	18, // 0: risknet.v1.Decision.payment:type_name -> risknet.v1.Payment
+	19, // 1: risknet.v1.Decision.subjects:type_name -> risknet.v1.Subject
+	20, // 2: risknet.v1.Decision.answer:type_name -> risknet.v1.CheckResponse
 	3,  // 3: risknet.v1.Decision.facts:type_name -> risknet.v1.Facts
 	4,  // 4: risknet.v1.Decision.outcomes:type_name -> risknet.v1.PaymentOutcome
-	16, // 5: risknet.v1.Decision.own_facts:type_name -> risknet.v1.Decision.OwnFactsEntry
+	17, // 5: risknet.v1.Decision.own_facts:type_name -> risknet.v1.Decision.OwnFactsEntry
 	2,  // 6: risknet.v1.Decision.evidence:type_name -> risknet.v1.RuleEvidence
 	1,  // 7: risknet.v1.Decision.counters:type_name -> risknet.v1.CounterReading
-	18, // 8: risknet.v1.PaymentOutcome.subjects:type_name -> risknet.v1.Subject
-	18, // 9: risknet.v1.ListDecisionsRequest.subject:type_name -> risknet.v1.Subject
+	19, // 8: risknet.v1.PaymentOutcome.subjects:type_name -> risknet.v1.Subject
+	19, // 9: risknet.v1.ListDecisionsRequest.subject:type_name -> risknet.v1.Subject
 	0,  // 10: risknet.v1.ListDecisionsResponse.decisions:type_name -> risknet.v1.Decision
-	18, // 11: risknet.v1.FindEarlierTokensRequest.subjects:type_name -> risknet.v1.Subject
-	18, // 12: risknet.v1.FindEarlierTokensResponse.subjects:type_name -> risknet.v1.Subject
-	4,  // 13: risknet.v1.ReportOutcomesRequest.outcomes:type_name -> risknet.v1.PaymentOutcome
-	12, // 14: risknet.v1.ReportOutcomesResponse.results:type_name -> risknet.v1.PaymentOutcomeResult
-	15, // 15: risknet.v1.FindPaymentsResponse.found:type_name -> risknet.v1.FoundPayments
-	0,  // 16: risknet.v1.FoundPayments.answers:type_name -> risknet.v1.Decision
-	0,  // 17: risknet.v1.FoundPayments.refunds:type_name -> risknet.v1.Decision
-	5,  // 18: risknet.v1.Decisions.GetDecision:input_type -> risknet.v1.GetDecisionRequest
-	6,  // 19: risknet.v1.Decisions.ListDecisions:input_type -> risknet.v1.ListDecisionsRequest
-	10, // 20: risknet.v1.Decisions.ReportOutcomes:input_type -> risknet.v1.ReportOutcomesRequest
-	13, // 21: risknet.v1.Decisions.FindPayments:input_type -> risknet.v1.FindPaymentsRequest
-	8,  // 22: risknet.v1.Decisions.FindEarlierTokens:input_type -> risknet.v1.FindEarlierTokensRequest
-	0,  // 23: risknet.v1.Decisions.GetDecision:output_type -> risknet.v1.Decision
-	7,  // 24: risknet.v1.Decisions.ListDecisions:output_type -> risknet.v1.ListDecisionsResponse
-	11, // 25: risknet.v1.Decisions.ReportOutcomes:output_type -> risknet.v1.ReportOutcomesResponse
-	14, // 26: risknet.v1.Decisions.FindPayments:output_type -> risknet.v1.FindPaymentsResponse
-	9,  // 27: risknet.v1.Decisions.FindEarlierTokens:output_type -> risknet.v1.FindEarlierTokensResponse
-	23, // [23:28] is the sub-list for method output_type
-	18, // [18:23] is the sub-list for method input_type
-	18, // [18:18] is the sub-list for extension type_name
-	18, // [18:18] is the sub-list for extension extendee
-	0,  // [0:18] is the sub-list for field type_name
+	8,  // 11: risknet.v1.ListDecisionsResponse.missing:type_name -> risknet.v1.MissingHistory
+	19, // 12: risknet.v1.FindEarlierTokensRequest.subjects:type_name -> risknet.v1.Subject
+	19, // 13: risknet.v1.FindEarlierTokensResponse.subjects:type_name -> risknet.v1.Subject
+	4,  // 14: risknet.v1.ReportOutcomesRequest.outcomes:type_name -> risknet.v1.PaymentOutcome
+	13, // 15: risknet.v1.ReportOutcomesResponse.results:type_name -> risknet.v1.PaymentOutcomeResult
+	16, // 16: risknet.v1.FindPaymentsResponse.found:type_name -> risknet.v1.FoundPayments
+	0,  // 17: risknet.v1.FoundPayments.answers:type_name -> risknet.v1.Decision
+	0,  // 18: risknet.v1.FoundPayments.refunds:type_name -> risknet.v1.Decision
+	5,  // 19: risknet.v1.Decisions.GetDecision:input_type -> risknet.v1.GetDecisionRequest
+	6,  // 20: risknet.v1.Decisions.ListDecisions:input_type -> risknet.v1.ListDecisionsRequest
+	11, // 21: risknet.v1.Decisions.ReportOutcomes:input_type -> risknet.v1.ReportOutcomesRequest
+	14, // 22: risknet.v1.Decisions.FindPayments:input_type -> risknet.v1.FindPaymentsRequest
+	9,  // 23: risknet.v1.Decisions.FindEarlierTokens:input_type -> risknet.v1.FindEarlierTokensRequest
+	0,  // 24: risknet.v1.Decisions.GetDecision:output_type -> risknet.v1.Decision
+	7,  // 25: risknet.v1.Decisions.ListDecisions:output_type -> risknet.v1.ListDecisionsResponse
+	12, // 26: risknet.v1.Decisions.ReportOutcomes:output_type -> risknet.v1.ReportOutcomesResponse
+	15, // 27: risknet.v1.Decisions.FindPayments:output_type -> risknet.v1.FindPaymentsResponse
+	10, // 28: risknet.v1.Decisions.FindEarlierTokens:output_type -> risknet.v1.FindEarlierTokensResponse
+	24, // [24:29] is the sub-list for method output_type
+	19, // [19:24] is the sub-list for method input_type
+	19, // [19:19] is the sub-list for extension type_name
+	19, // [19:19] is the sub-list for extension extendee
+	0,  // [0:19] is the sub-list for field type_name
 }
 
 func init() { file_risknet_v1_decisions_proto_init() }
@@ -1978,7 +2069,7 @@ func file_risknet_v1_decisions_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_risknet_v1_decisions_proto_rawDesc), len(file_risknet_v1_decisions_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   17,
+			NumMessages:   18,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -33,7 +33,7 @@ const (
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
 // Decisions retrieves past decisions and records payment outcomes. This data never leaves the
-// institution. You can call any of its nodes, because they query each other.
+// institution. You can call any of its nodes, because they copy each other's records.
 type DecisionsClient interface {
 	// GetDecision returns a decision by its id.
 	GetDecision(ctx context.Context, in *GetDecisionRequest, opts ...grpc.CallOption) (*Decision, error)
@@ -42,8 +42,7 @@ type DecisionsClient interface {
 	// ReportOutcomes records payment outcomes. Each outcome is accepted or rejected individually. The
 	// call is idempotent.
 	ReportOutcomes(ctx context.Context, in *ReportOutcomesRequest, opts ...grpc.CallOption) (*ReportOutcomesResponse, error)
-	// FindPayments is used between an institution's nodes to find decisions by transaction id. Several
-	// payments may share one transaction id.
+	// FindPayments is not implemented. Nodes up to v0.10.0 call it on each other.
 	FindPayments(ctx context.Context, in *FindPaymentsRequest, opts ...grpc.CallOption) (*FindPaymentsResponse, error)
 	// FindEarlierTokens returns the tokens that identifiers had under closed token keys. A caller that
 	// computes tokens itself needs them to find older decisions, because Keyring does not return
@@ -114,7 +113,7 @@ func (c *decisionsClient) FindEarlierTokens(ctx context.Context, in *FindEarlier
 // for forward compatibility.
 //
 // Decisions retrieves past decisions and records payment outcomes. This data never leaves the
-// institution. You can call any of its nodes, because they query each other.
+// institution. You can call any of its nodes, because they copy each other's records.
 type DecisionsServer interface {
 	// GetDecision returns a decision by its id.
 	GetDecision(context.Context, *GetDecisionRequest) (*Decision, error)
@@ -123,8 +122,7 @@ type DecisionsServer interface {
 	// ReportOutcomes records payment outcomes. Each outcome is accepted or rejected individually. The
 	// call is idempotent.
 	ReportOutcomes(context.Context, *ReportOutcomesRequest) (*ReportOutcomesResponse, error)
-	// FindPayments is used between an institution's nodes to find decisions by transaction id. Several
-	// payments may share one transaction id.
+	// FindPayments is not implemented. Nodes up to v0.10.0 call it on each other.
 	FindPayments(context.Context, *FindPaymentsRequest) (*FindPaymentsResponse, error)
 	// FindEarlierTokens returns the tokens that identifiers had under closed token keys. A caller that
 	// computes tokens itself needs them to find older decisions, because Keyring does not return

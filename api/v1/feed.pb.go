@@ -26,7 +26,10 @@ const (
 type ReadFeedRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// From the last response of this node. Empty for the oldest records that it keeps.
-	Cursor        string `protobuf:"bytes,1,opt,name=cursor,proto3" json:"cursor,omitempty"`
+	Cursor string `protobuf:"bytes,1,opt,name=cursor,proto3" json:"cursor,omitempty"`
+	// The name of another of your nodes, to read this node's copy of its records while it is down or after its
+	// removal. That node's cursor is valid here, and the returned one is valid there.
+	Origin        string `protobuf:"bytes,2,opt,name=origin,proto3" json:"origin,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -68,6 +71,13 @@ func (x *ReadFeedRequest) GetCursor() string {
 	return ""
 }
 
+func (x *ReadFeedRequest) GetOrigin() string {
+	if x != nil {
+		return x.Origin
+	}
+	return ""
+}
+
 // ReadFeedResponse has only records that are safe on the node's disk. A node has three logs: allowed for the
 // answers that are allow, advised for the other answers, and outcomes. Each log comes oldest first, but the logs
 // advance separately. So an outcome may come before its decision. Findings come even if the outcomes around them
@@ -85,9 +95,11 @@ type ReadFeedResponse struct {
 	More bool `protobuf:"varint,5,opt,name=more,proto3" json:"more,omitempty"`
 	// The feed has given all that the node had recorded by this time. Zero just after the node's start.
 	CompleteUntilMs int64 `protobuf:"varint,6,opt,name=complete_until_ms,json=completeUntilMs,proto3" json:"complete_until_ms,omitempty"`
-	// The node's name and its time.
-	Node          string `protobuf:"bytes,7,opt,name=node,proto3" json:"node,omitempty"`
-	NowMs         int64  `protobuf:"varint,8,opt,name=now_ms,json=nowMs,proto3" json:"now_ms,omitempty"`
+	// The name of the node whose records these are, and the called node's time.
+	Node  string `protobuf:"bytes,7,opt,name=node,proto3" json:"node,omitempty"`
+	NowMs int64  `protobuf:"varint,8,opt,name=now_ms,json=nowMs,proto3" json:"now_ms,omitempty"`
+	// The other nodes whose records the called node has, also removed ones.
+	Origins       []string `protobuf:"bytes,9,rep,name=origins,proto3" json:"origins,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -176,6 +188,13 @@ func (x *ReadFeedResponse) GetNowMs() int64 {
 		return x.NowMs
 	}
 	return 0
+}
+
+func (x *ReadFeedResponse) GetOrigins() []string {
+	if x != nil {
+		return x.Origins
+	}
+	return nil
 }
 
 // FeedOutcome is an outcome of one decision.
@@ -338,9 +357,10 @@ var File_risknet_v1_feed_proto protoreflect.FileDescriptor
 const file_risknet_v1_feed_proto_rawDesc = "" +
 	"\n" +
 	"\x15risknet/v1/feed.proto\x12\n" +
-	"risknet.v1\x1a\x1arisknet/v1/decisions.proto\")\n" +
+	"risknet.v1\x1a\x1arisknet/v1/decisions.proto\"A\n" +
 	"\x0fReadFeedRequest\x12\x16\n" +
-	"\x06cursor\x18\x01 \x01(\tR\x06cursor\"\xa7\x02\n" +
+	"\x06cursor\x18\x01 \x01(\tR\x06cursor\x12\x16\n" +
+	"\x06origin\x18\x02 \x01(\tR\x06origin\"\xc1\x02\n" +
 	"\x10ReadFeedResponse\x122\n" +
 	"\tdecisions\x18\x01 \x03(\v2\x14.risknet.v1.DecisionR\tdecisions\x123\n" +
 	"\boutcomes\x18\x02 \x03(\v2\x17.risknet.v1.FeedOutcomeR\boutcomes\x12'\n" +
@@ -349,7 +369,8 @@ const file_risknet_v1_feed_proto_rawDesc = "" +
 	"\x04more\x18\x05 \x01(\bR\x04more\x12*\n" +
 	"\x11complete_until_ms\x18\x06 \x01(\x03R\x0fcompleteUntilMs\x12\x12\n" +
 	"\x04node\x18\a \x01(\tR\x04node\x12\x15\n" +
-	"\x06now_ms\x18\b \x01(\x03R\x05nowMs\"y\n" +
+	"\x06now_ms\x18\b \x01(\x03R\x05nowMs\x12\x18\n" +
+	"\aorigins\x18\t \x03(\tR\aorigins\"y\n" +
 	"\vFeedOutcome\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12$\n" +
 	"\x0erecorded_at_ms\x18\x02 \x01(\x03R\frecordedAtMs\x124\n" +

@@ -30,7 +30,7 @@ type FindPaidRequest struct {
 	Tokens []byte `protobuf:"bytes,2,opt,name=tokens,proto3" json:"tokens,omitempty"`
 	// The reporting id of the institution, for listed.
 	Reporter string `protobuf:"bytes,3,opt,name=reporter,proto3" json:"reporter,omitempty"`
-	// Ask no other node. The institution's nodes say so to each other.
+	// Has no effect: each node has the records of all.
 	Alone         bool `protobuf:"varint,4,opt,name=alone,proto3" json:"alone,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -102,7 +102,7 @@ type FindPaidResponse struct {
 	Listed []uint32 `protobuf:"varint,2,rep,packed,name=listed,proto3" json:"listed,omitempty"`
 	// When the oldest payment was made that a node remembers, in Unix milliseconds; zero if there is none.
 	SinceMs int64 `protobuf:"varint,3,opt,name=since_ms,json=sinceMs,proto3" json:"since_ms,omitempty"`
-	// Names of nodes of the institution that did not answer.
+	// Names of nodes of the institution whose records this node has not been able to copy yet.
 	Silent []string `protobuf:"bytes,4,rep,name=silent,proto3" json:"silent,omitempty"`
 	// Names of nodes of the institution that keep no journal.
 	WithoutJournal []string `protobuf:"bytes,5,rep,name=without_journal,json=withoutJournal,proto3" json:"without_journal,omitempty"`

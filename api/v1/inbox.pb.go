@@ -182,6 +182,8 @@ type InboxEntry struct {
 	// partner_suspended, partner_exited, partner_resumed: the hub has changed the stage of another institution.
 	// link_asked: does a merchant's number belong to a case? link_passed to the hub, link_entered, link_refused, link_ended.
 	// link_requested: at the hub, an acquirer has answered yes.
+	// outcomes_unmatched: count outcomes waited for another node's decisions, and then fit no payment. transaction_id
+	// is the newest one's.
 	// steps_conflict: two nodes of the institution have acknowledged steps that cannot both count.
 	// suspension_open: at the hub, count listings of one suspension are still suspended.
 	// member_takes_back: at the hub, a member has taken back count imports in 90 days, three or more.

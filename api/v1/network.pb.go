@@ -4981,8 +4981,10 @@ type NodeStatusResponse struct {
 	// Only for the node's own institution.
 	OwnControls *OwnControls `protobuf:"bytes,72,opt,name=own_controls,json=ownControls,proto3" json:"own_controls,omitempty"`
 	// Only for the node's own institution, and only if the node counts payments.
-	Counters      *CounterMemory `protobuf:"bytes,73,opt,name=counters,proto3" json:"counters,omitempty"`
-	Payments      *PaymentStatus `protobuf:"bytes,74,opt,name=payments,proto3" json:"payments,omitempty"`
+	Counters *CounterMemory `protobuf:"bytes,73,opt,name=counters,proto3" json:"counters,omitempty"`
+	Payments *PaymentStatus `protobuf:"bytes,74,opt,name=payments,proto3" json:"payments,omitempty"`
+	// Only for the node's own institution: one for each of its other nodes.
+	HistoryCopies []*HistoryCopy `protobuf:"bytes,75,rep,name=history_copies,json=historyCopies,proto3" json:"history_copies,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5255,6 +5257,94 @@ func (x *NodeStatusResponse) GetPayments() *PaymentStatus {
 	return nil
 }
 
+func (x *NodeStatusResponse) GetHistoryCopies() []*HistoryCopy {
+	if x != nil {
+		return x.HistoryCopies
+	}
+	return nil
+}
+
+// HistoryCopy says how far a node has copied the decisions, outcomes and findings of another.
+type HistoryCopy struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Node  string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
+	// The time since the copy was last complete, or since the start of the called node.
+	LagMs int64 `protobuf:"varint,2,opt,name=lag_ms,json=lagMs,proto3" json:"lag_ms,omitempty"`
+	// How much is known to be left.
+	MissingBytes int64 `protobuf:"varint,3,opt,name=missing_bytes,json=missingBytes,proto3" json:"missing_bytes,omitempty"`
+	// The space that older history needs. It is not copied, because it would displace other records.
+	NeededBytes int64 `protobuf:"varint,4,opt,name=needed_bytes,json=neededBytes,proto3" json:"needed_bytes,omitempty"`
+	// The last attempt has failed, or hangs.
+	Silent        bool `protobuf:"varint,5,opt,name=silent,proto3" json:"silent,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HistoryCopy) Reset() {
+	*x = HistoryCopy{}
+	mi := &file_risknet_v1_network_proto_msgTypes[69]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HistoryCopy) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HistoryCopy) ProtoMessage() {}
+
+func (x *HistoryCopy) ProtoReflect() protoreflect.Message {
+	mi := &file_risknet_v1_network_proto_msgTypes[69]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HistoryCopy.ProtoReflect.Descriptor instead.
+func (*HistoryCopy) Descriptor() ([]byte, []int) {
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{69}
+}
+
+func (x *HistoryCopy) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *HistoryCopy) GetLagMs() int64 {
+	if x != nil {
+		return x.LagMs
+	}
+	return 0
+}
+
+func (x *HistoryCopy) GetMissingBytes() int64 {
+	if x != nil {
+		return x.MissingBytes
+	}
+	return 0
+}
+
+func (x *HistoryCopy) GetNeededBytes() int64 {
+	if x != nil {
+		return x.NeededBytes
+	}
+	return 0
+}
+
+func (x *HistoryCopy) GetSilent() bool {
+	if x != nil {
+		return x.Silent
+	}
+	return false
+}
+
 // PaymentStatus says how the age of a node's shared data affects payments. If OwnControls.missing is set,
 // the decisions for the node's own institution are stale in every mode.
 type PaymentStatus struct {
@@ -5275,7 +5365,7 @@ type PaymentStatus struct {
 
 func (x *PaymentStatus) Reset() {
 	*x = PaymentStatus{}
-	mi := &file_risknet_v1_network_proto_msgTypes[69]
+	mi := &file_risknet_v1_network_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5287,7 +5377,7 @@ func (x *PaymentStatus) String() string {
 func (*PaymentStatus) ProtoMessage() {}
 
 func (x *PaymentStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[69]
+	mi := &file_risknet_v1_network_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5300,7 +5390,7 @@ func (x *PaymentStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PaymentStatus.ProtoReflect.Descriptor instead.
 func (*PaymentStatus) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{69}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *PaymentStatus) GetMode() string {
@@ -5358,7 +5448,7 @@ type OwnControls struct {
 
 func (x *OwnControls) Reset() {
 	*x = OwnControls{}
-	mi := &file_risknet_v1_network_proto_msgTypes[70]
+	mi := &file_risknet_v1_network_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5370,7 +5460,7 @@ func (x *OwnControls) String() string {
 func (*OwnControls) ProtoMessage() {}
 
 func (x *OwnControls) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[70]
+	mi := &file_risknet_v1_network_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5383,7 +5473,7 @@ func (x *OwnControls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnControls.ProtoReflect.Descriptor instead.
 func (*OwnControls) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{70}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *OwnControls) GetMissing() bool {
@@ -5436,7 +5526,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[71]
+	mi := &file_risknet_v1_network_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5448,7 +5538,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[71]
+	mi := &file_risknet_v1_network_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5461,7 +5551,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{71}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{72}
 }
 
 type StatusResponse struct {
@@ -5475,7 +5565,7 @@ type StatusResponse struct {
 
 func (x *StatusResponse) Reset() {
 	*x = StatusResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[72]
+	mi := &file_risknet_v1_network_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5487,7 +5577,7 @@ func (x *StatusResponse) String() string {
 func (*StatusResponse) ProtoMessage() {}
 
 func (x *StatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[72]
+	mi := &file_risknet_v1_network_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5500,7 +5590,7 @@ func (x *StatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusResponse.ProtoReflect.Descriptor instead.
 func (*StatusResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{72}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *StatusResponse) GetRows() []*StatusRow {
@@ -5556,13 +5646,14 @@ type StatusRow struct {
 	// Only for the node's own institution, and only if the node counts payments.
 	Counters      *CounterMemory `protobuf:"bytes,73,opt,name=counters,proto3" json:"counters,omitempty"`
 	Payments      *PaymentStatus `protobuf:"bytes,74,opt,name=payments,proto3" json:"payments,omitempty"`
+	HistoryCopies []*HistoryCopy `protobuf:"bytes,75,rep,name=history_copies,json=historyCopies,proto3" json:"history_copies,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *StatusRow) Reset() {
 	*x = StatusRow{}
-	mi := &file_risknet_v1_network_proto_msgTypes[73]
+	mi := &file_risknet_v1_network_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5574,7 +5665,7 @@ func (x *StatusRow) String() string {
 func (*StatusRow) ProtoMessage() {}
 
 func (x *StatusRow) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[73]
+	mi := &file_risknet_v1_network_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5587,7 +5678,7 @@ func (x *StatusRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRow.ProtoReflect.Descriptor instead.
 func (*StatusRow) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{73}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *StatusRow) GetName() string {
@@ -5758,6 +5849,13 @@ func (x *StatusRow) GetPayments() *PaymentStatus {
 	return nil
 }
 
+func (x *StatusRow) GetHistoryCopies() []*HistoryCopy {
+	if x != nil {
+		return x.HistoryCopies
+	}
+	return nil
+}
+
 type ReadIndexRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The clock of the node that asks, milliseconds since the Unix epoch; zero if it
@@ -5772,7 +5870,7 @@ type ReadIndexRequest struct {
 
 func (x *ReadIndexRequest) Reset() {
 	*x = ReadIndexRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[74]
+	mi := &file_risknet_v1_network_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5784,7 +5882,7 @@ func (x *ReadIndexRequest) String() string {
 func (*ReadIndexRequest) ProtoMessage() {}
 
 func (x *ReadIndexRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[74]
+	mi := &file_risknet_v1_network_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5797,7 +5895,7 @@ func (x *ReadIndexRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadIndexRequest.ProtoReflect.Descriptor instead.
 func (*ReadIndexRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{74}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *ReadIndexRequest) GetTimeMs() int64 {
@@ -5828,7 +5926,7 @@ type ReadIndexResponse struct {
 
 func (x *ReadIndexResponse) Reset() {
 	*x = ReadIndexResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[75]
+	mi := &file_risknet_v1_network_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5840,7 +5938,7 @@ func (x *ReadIndexResponse) String() string {
 func (*ReadIndexResponse) ProtoMessage() {}
 
 func (x *ReadIndexResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[75]
+	mi := &file_risknet_v1_network_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5853,7 +5951,7 @@ func (x *ReadIndexResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadIndexResponse.ProtoReflect.Descriptor instead.
 func (*ReadIndexResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{75}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *ReadIndexResponse) GetIndex() uint64 {
@@ -5885,7 +5983,7 @@ type BackupRequest struct {
 
 func (x *BackupRequest) Reset() {
 	*x = BackupRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[76]
+	mi := &file_risknet_v1_network_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5897,7 +5995,7 @@ func (x *BackupRequest) String() string {
 func (*BackupRequest) ProtoMessage() {}
 
 func (x *BackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[76]
+	mi := &file_risknet_v1_network_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5910,7 +6008,7 @@ func (x *BackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupRequest.ProtoReflect.Descriptor instead.
 func (*BackupRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{76}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{77}
 }
 
 type BackupPart struct {
@@ -5922,7 +6020,7 @@ type BackupPart struct {
 
 func (x *BackupPart) Reset() {
 	*x = BackupPart{}
-	mi := &file_risknet_v1_network_proto_msgTypes[77]
+	mi := &file_risknet_v1_network_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5934,7 +6032,7 @@ func (x *BackupPart) String() string {
 func (*BackupPart) ProtoMessage() {}
 
 func (x *BackupPart) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[77]
+	mi := &file_risknet_v1_network_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5947,7 +6045,7 @@ func (x *BackupPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupPart.ProtoReflect.Descriptor instead.
 func (*BackupPart) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{77}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *BackupPart) GetData() []byte {
@@ -5968,7 +6066,7 @@ type ConfirmBackupRequest struct {
 
 func (x *ConfirmBackupRequest) Reset() {
 	*x = ConfirmBackupRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[78]
+	mi := &file_risknet_v1_network_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5980,7 +6078,7 @@ func (x *ConfirmBackupRequest) String() string {
 func (*ConfirmBackupRequest) ProtoMessage() {}
 
 func (x *ConfirmBackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[78]
+	mi := &file_risknet_v1_network_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5993,7 +6091,7 @@ func (x *ConfirmBackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmBackupRequest.ProtoReflect.Descriptor instead.
 func (*ConfirmBackupRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{78}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *ConfirmBackupRequest) GetSize() uint64 {
@@ -6020,7 +6118,7 @@ type ConfirmBackupResponse struct {
 
 func (x *ConfirmBackupResponse) Reset() {
 	*x = ConfirmBackupResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[79]
+	mi := &file_risknet_v1_network_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6032,7 +6130,7 @@ func (x *ConfirmBackupResponse) String() string {
 func (*ConfirmBackupResponse) ProtoMessage() {}
 
 func (x *ConfirmBackupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[79]
+	mi := &file_risknet_v1_network_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6045,7 +6143,7 @@ func (x *ConfirmBackupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmBackupResponse.ProtoReflect.Descriptor instead.
 func (*ConfirmBackupResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{79}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *ConfirmBackupResponse) GetMadeAtMs() int64 {
@@ -6065,7 +6163,7 @@ type WitnessRequest struct {
 
 func (x *WitnessRequest) Reset() {
 	*x = WitnessRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[80]
+	mi := &file_risknet_v1_network_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6077,7 +6175,7 @@ func (x *WitnessRequest) String() string {
 func (*WitnessRequest) ProtoMessage() {}
 
 func (x *WitnessRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[80]
+	mi := &file_risknet_v1_network_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6090,7 +6188,7 @@ func (x *WitnessRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WitnessRequest.ProtoReflect.Descriptor instead.
 func (*WitnessRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{80}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *WitnessRequest) GetNode() string {
@@ -6123,7 +6221,7 @@ type WitnessResponse struct {
 
 func (x *WitnessResponse) Reset() {
 	*x = WitnessResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[81]
+	mi := &file_risknet_v1_network_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6135,7 +6233,7 @@ func (x *WitnessResponse) String() string {
 func (*WitnessResponse) ProtoMessage() {}
 
 func (x *WitnessResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[81]
+	mi := &file_risknet_v1_network_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6148,7 +6246,7 @@ func (x *WitnessResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WitnessResponse.ProtoReflect.Descriptor instead.
 func (*WitnessResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{81}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *WitnessResponse) GetServer() string {
@@ -6217,7 +6315,7 @@ type ChunkRequest struct {
 
 func (x *ChunkRequest) Reset() {
 	*x = ChunkRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[82]
+	mi := &file_risknet_v1_network_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6229,7 +6327,7 @@ func (x *ChunkRequest) String() string {
 func (*ChunkRequest) ProtoMessage() {}
 
 func (x *ChunkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[82]
+	mi := &file_risknet_v1_network_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6242,7 +6340,7 @@ func (x *ChunkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChunkRequest.ProtoReflect.Descriptor instead.
 func (*ChunkRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{82}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *ChunkRequest) GetBefore() uint64 {
@@ -6262,7 +6360,7 @@ type ChunkResponse struct {
 
 func (x *ChunkResponse) Reset() {
 	*x = ChunkResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[83]
+	mi := &file_risknet_v1_network_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6274,7 +6372,7 @@ func (x *ChunkResponse) String() string {
 func (*ChunkResponse) ProtoMessage() {}
 
 func (x *ChunkResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[83]
+	mi := &file_risknet_v1_network_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6287,7 +6385,7 @@ func (x *ChunkResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChunkResponse.ProtoReflect.Descriptor instead.
 func (*ChunkResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{83}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *ChunkResponse) GetChunk() []byte {
@@ -6308,7 +6406,7 @@ type ExceptionsRequest struct {
 
 func (x *ExceptionsRequest) Reset() {
 	*x = ExceptionsRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[84]
+	mi := &file_risknet_v1_network_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6320,7 +6418,7 @@ func (x *ExceptionsRequest) String() string {
 func (*ExceptionsRequest) ProtoMessage() {}
 
 func (x *ExceptionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[84]
+	mi := &file_risknet_v1_network_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6333,7 +6431,7 @@ func (x *ExceptionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExceptionsRequest.ProtoReflect.Descriptor instead.
 func (*ExceptionsRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{84}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *ExceptionsRequest) GetSums() []uint64 {
@@ -6356,7 +6454,7 @@ type IdentityChecksRequest struct {
 
 func (x *IdentityChecksRequest) Reset() {
 	*x = IdentityChecksRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[85]
+	mi := &file_risknet_v1_network_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6368,7 +6466,7 @@ func (x *IdentityChecksRequest) String() string {
 func (*IdentityChecksRequest) ProtoMessage() {}
 
 func (x *IdentityChecksRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[85]
+	mi := &file_risknet_v1_network_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6381,7 +6479,7 @@ func (x *IdentityChecksRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IdentityChecksRequest.ProtoReflect.Descriptor instead.
 func (*IdentityChecksRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{85}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *IdentityChecksRequest) GetKnown() *ExceptionsRequest {
@@ -6412,7 +6510,7 @@ type ExceptionsPart struct {
 
 func (x *ExceptionsPart) Reset() {
 	*x = ExceptionsPart{}
-	mi := &file_risknet_v1_network_proto_msgTypes[86]
+	mi := &file_risknet_v1_network_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6424,7 +6522,7 @@ func (x *ExceptionsPart) String() string {
 func (*ExceptionsPart) ProtoMessage() {}
 
 func (x *ExceptionsPart) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[86]
+	mi := &file_risknet_v1_network_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6437,7 +6535,7 @@ func (x *ExceptionsPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExceptionsPart.ProtoReflect.Descriptor instead.
 func (*ExceptionsPart) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{86}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *ExceptionsPart) GetGroups() []*ExceptionGroup {
@@ -6497,7 +6595,7 @@ type ExceptionGroup struct {
 
 func (x *ExceptionGroup) Reset() {
 	*x = ExceptionGroup{}
-	mi := &file_risknet_v1_network_proto_msgTypes[87]
+	mi := &file_risknet_v1_network_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6509,7 +6607,7 @@ func (x *ExceptionGroup) String() string {
 func (*ExceptionGroup) ProtoMessage() {}
 
 func (x *ExceptionGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[87]
+	mi := &file_risknet_v1_network_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6522,7 +6620,7 @@ func (x *ExceptionGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExceptionGroup.ProtoReflect.Descriptor instead.
 func (*ExceptionGroup) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{87}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *ExceptionGroup) GetKind() string {
@@ -6647,7 +6745,7 @@ type CosignRequest struct {
 
 func (x *CosignRequest) Reset() {
 	*x = CosignRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[88]
+	mi := &file_risknet_v1_network_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6659,7 +6757,7 @@ func (x *CosignRequest) String() string {
 func (*CosignRequest) ProtoMessage() {}
 
 func (x *CosignRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[88]
+	mi := &file_risknet_v1_network_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6672,7 +6770,7 @@ func (x *CosignRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CosignRequest.ProtoReflect.Descriptor instead.
 func (*CosignRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{88}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *CosignRequest) GetCheckpoint() []byte {
@@ -6696,7 +6794,7 @@ type CosignResponse struct {
 
 func (x *CosignResponse) Reset() {
 	*x = CosignResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[89]
+	mi := &file_risknet_v1_network_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6708,7 +6806,7 @@ func (x *CosignResponse) String() string {
 func (*CosignResponse) ProtoMessage() {}
 
 func (x *CosignResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[89]
+	mi := &file_risknet_v1_network_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6721,7 +6819,7 @@ func (x *CosignResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CosignResponse.ProtoReflect.Descriptor instead.
 func (*CosignResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{89}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *CosignResponse) GetLine() string {
@@ -6757,7 +6855,7 @@ type Recording struct {
 
 func (x *Recording) Reset() {
 	*x = Recording{}
-	mi := &file_risknet_v1_network_proto_msgTypes[90]
+	mi := &file_risknet_v1_network_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6769,7 +6867,7 @@ func (x *Recording) String() string {
 func (*Recording) ProtoMessage() {}
 
 func (x *Recording) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[90]
+	mi := &file_risknet_v1_network_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6782,7 +6880,7 @@ func (x *Recording) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recording.ProtoReflect.Descriptor instead.
 func (*Recording) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{90}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *Recording) GetHoldsMs() int64 {
@@ -6842,7 +6940,7 @@ type CounterMemory struct {
 
 func (x *CounterMemory) Reset() {
 	*x = CounterMemory{}
-	mi := &file_risknet_v1_network_proto_msgTypes[91]
+	mi := &file_risknet_v1_network_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6854,7 +6952,7 @@ func (x *CounterMemory) String() string {
 func (*CounterMemory) ProtoMessage() {}
 
 func (x *CounterMemory) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[91]
+	mi := &file_risknet_v1_network_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6867,7 +6965,7 @@ func (x *CounterMemory) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CounterMemory.ProtoReflect.Descriptor instead.
 func (*CounterMemory) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{91}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *CounterMemory) GetBytes() int64 {
@@ -6932,7 +7030,7 @@ type CounterFills struct {
 
 func (x *CounterFills) Reset() {
 	*x = CounterFills{}
-	mi := &file_risknet_v1_network_proto_msgTypes[92]
+	mi := &file_risknet_v1_network_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6944,7 +7042,7 @@ func (x *CounterFills) String() string {
 func (*CounterFills) ProtoMessage() {}
 
 func (x *CounterFills) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[92]
+	mi := &file_risknet_v1_network_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6957,7 +7055,7 @@ func (x *CounterFills) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CounterFills.ProtoReflect.Descriptor instead.
 func (*CounterFills) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{92}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *CounterFills) GetWaitingRules() []string {
@@ -6992,7 +7090,7 @@ type CounterFill struct {
 
 func (x *CounterFill) Reset() {
 	*x = CounterFill{}
-	mi := &file_risknet_v1_network_proto_msgTypes[93]
+	mi := &file_risknet_v1_network_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7004,7 +7102,7 @@ func (x *CounterFill) String() string {
 func (*CounterFill) ProtoMessage() {}
 
 func (x *CounterFill) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[93]
+	mi := &file_risknet_v1_network_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7017,7 +7115,7 @@ func (x *CounterFill) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CounterFill.ProtoReflect.Descriptor instead.
 func (*CounterFill) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{93}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *CounterFill) GetName() string {
@@ -7440,7 +7538,7 @@ const file_risknet_v1_network_proto_rawDesc = "" +
 	"\x11NodeStatusRequest\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x18\n" +
 	"\aprocess\x18\x02 \x01(\tR\aprocess\x12\x14\n" +
-	"\x05after\x18\x03 \x01(\x04R\x05after\"\xf7\b\n" +
+	"\x05after\x18\x03 \x01(\x04R\x05after\"\xb7\t\n" +
 	"\x12NodeStatusResponse\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12\x12\n" +
@@ -7477,8 +7575,15 @@ const file_risknet_v1_network_proto_rawDesc = "" +
 	"\trecording\x18G \x01(\v2\x15.risknet.v1.RecordingR\trecording\x12:\n" +
 	"\fown_controls\x18H \x01(\v2\x17.risknet.v1.OwnControlsR\vownControls\x125\n" +
 	"\bcounters\x18I \x01(\v2\x19.risknet.v1.CounterMemoryR\bcounters\x125\n" +
-	"\bpayments\x18J \x01(\v2\x19.risknet.v1.PaymentStatusR\bpaymentsB\v\n" +
-	"\t_in_force\"\xae\x01\n" +
+	"\bpayments\x18J \x01(\v2\x19.risknet.v1.PaymentStatusR\bpayments\x12>\n" +
+	"\x0ehistory_copies\x18K \x03(\v2\x17.risknet.v1.HistoryCopyR\rhistoryCopiesB\v\n" +
+	"\t_in_force\"\x98\x01\n" +
+	"\vHistoryCopy\x12\x12\n" +
+	"\x04node\x18\x01 \x01(\tR\x04node\x12\x15\n" +
+	"\x06lag_ms\x18\x02 \x01(\x03R\x05lagMs\x12#\n" +
+	"\rmissing_bytes\x18\x03 \x01(\x03R\fmissingBytes\x12!\n" +
+	"\fneeded_bytes\x18\x04 \x01(\x03R\vneededBytes\x12\x16\n" +
+	"\x06silent\x18\x05 \x01(\bR\x06silent\"\xae\x01\n" +
 	"\rPaymentStatus\x12\x12\n" +
 	"\x04mode\x18\x01 \x01(\tR\x04mode\x12\x15\n" +
 	"\x06age_ms\x18\x02 \x01(\x03R\x05ageMs\x12&\n" +
@@ -7500,7 +7605,7 @@ const file_risknet_v1_network_proto_rawDesc = "" +
 	"\rStatusRequest\"W\n" +
 	"\x0eStatusResponse\x12)\n" +
 	"\x04rows\x18\x01 \x03(\v2\x15.risknet.v1.StatusRowR\x04rows\x12\x1a\n" +
-	"\bwarnings\x18< \x03(\tR\bwarnings\"\x86\a\n" +
+	"\bwarnings\x18< \x03(\tR\bwarnings\"\xc6\a\n" +
 	"\tStatusRow\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04role\x18\x02 \x01(\tR\x04role\x12\x12\n" +
@@ -7527,7 +7632,8 @@ const file_risknet_v1_network_proto_rawDesc = "" +
 	"\trecording\x18G \x01(\v2\x15.risknet.v1.RecordingR\trecording\x12:\n" +
 	"\fown_controls\x18H \x01(\v2\x17.risknet.v1.OwnControlsR\vownControls\x125\n" +
 	"\bcounters\x18I \x01(\v2\x19.risknet.v1.CounterMemoryR\bcounters\x125\n" +
-	"\bpayments\x18J \x01(\v2\x19.risknet.v1.PaymentStatusR\bpaymentsB\v\n" +
+	"\bpayments\x18J \x01(\v2\x19.risknet.v1.PaymentStatusR\bpayments\x12>\n" +
+	"\x0ehistory_copies\x18K \x03(\v2\x17.risknet.v1.HistoryCopyR\rhistoryCopiesB\v\n" +
 	"\t_in_force\"B\n" +
 	"\x10ReadIndexRequest\x12\x17\n" +
 	"\atime_ms\x18\x01 \x01(\x03R\x06timeMs\x12\x15\n" +
@@ -7681,7 +7787,7 @@ func file_risknet_v1_network_proto_rawDescGZIP() []byte {
 	return file_risknet_v1_network_proto_rawDescData
 }
 
-var file_risknet_v1_network_proto_msgTypes = make([]protoimpl.MessageInfo, 95)
+var file_risknet_v1_network_proto_msgTypes = make([]protoimpl.MessageInfo, 96)
 var file_risknet_v1_network_proto_goTypes = []any{
 	(*SubmitRequest)(nil),            // 0: risknet.v1.SubmitRequest
 	(*Receipt)(nil),                  // 1: risknet.v1.Receipt
@@ -7752,177 +7858,180 @@ var file_risknet_v1_network_proto_goTypes = []any{
 	(*OverridesResponse)(nil),        // 66: risknet.v1.OverridesResponse
 	(*NodeStatusRequest)(nil),        // 67: risknet.v1.NodeStatusRequest
 	(*NodeStatusResponse)(nil),       // 68: risknet.v1.NodeStatusResponse
-	(*PaymentStatus)(nil),            // 69: risknet.v1.PaymentStatus
-	(*OwnControls)(nil),              // 70: risknet.v1.OwnControls
-	(*StatusRequest)(nil),            // 71: risknet.v1.StatusRequest
-	(*StatusResponse)(nil),           // 72: risknet.v1.StatusResponse
-	(*StatusRow)(nil),                // 73: risknet.v1.StatusRow
-	(*ReadIndexRequest)(nil),         // 74: risknet.v1.ReadIndexRequest
-	(*ReadIndexResponse)(nil),        // 75: risknet.v1.ReadIndexResponse
-	(*BackupRequest)(nil),            // 76: risknet.v1.BackupRequest
-	(*BackupPart)(nil),               // 77: risknet.v1.BackupPart
-	(*ConfirmBackupRequest)(nil),     // 78: risknet.v1.ConfirmBackupRequest
-	(*ConfirmBackupResponse)(nil),    // 79: risknet.v1.ConfirmBackupResponse
-	(*WitnessRequest)(nil),           // 80: risknet.v1.WitnessRequest
-	(*WitnessResponse)(nil),          // 81: risknet.v1.WitnessResponse
-	(*ChunkRequest)(nil),             // 82: risknet.v1.ChunkRequest
-	(*ChunkResponse)(nil),            // 83: risknet.v1.ChunkResponse
-	(*ExceptionsRequest)(nil),        // 84: risknet.v1.ExceptionsRequest
-	(*IdentityChecksRequest)(nil),    // 85: risknet.v1.IdentityChecksRequest
-	(*ExceptionsPart)(nil),           // 86: risknet.v1.ExceptionsPart
-	(*ExceptionGroup)(nil),           // 87: risknet.v1.ExceptionGroup
-	(*CosignRequest)(nil),            // 88: risknet.v1.CosignRequest
-	(*CosignResponse)(nil),           // 89: risknet.v1.CosignResponse
-	(*Recording)(nil),                // 90: risknet.v1.Recording
-	(*CounterMemory)(nil),            // 91: risknet.v1.CounterMemory
-	(*CounterFills)(nil),             // 92: risknet.v1.CounterFills
-	(*CounterFill)(nil),              // 93: risknet.v1.CounterFill
-	nil,                              // 94: risknet.v1.OwnControls.SharedSettingsEntry
-	(*Head)(nil),                     // 95: risknet.v1.Head
-	(*Scope)(nil),                    // 96: risknet.v1.Scope
-	(*Exit)(nil),                     // 97: risknet.v1.Exit
-	(*Taken)(nil),                    // 98: risknet.v1.Taken
+	(*HistoryCopy)(nil),              // 69: risknet.v1.HistoryCopy
+	(*PaymentStatus)(nil),            // 70: risknet.v1.PaymentStatus
+	(*OwnControls)(nil),              // 71: risknet.v1.OwnControls
+	(*StatusRequest)(nil),            // 72: risknet.v1.StatusRequest
+	(*StatusResponse)(nil),           // 73: risknet.v1.StatusResponse
+	(*StatusRow)(nil),                // 74: risknet.v1.StatusRow
+	(*ReadIndexRequest)(nil),         // 75: risknet.v1.ReadIndexRequest
+	(*ReadIndexResponse)(nil),        // 76: risknet.v1.ReadIndexResponse
+	(*BackupRequest)(nil),            // 77: risknet.v1.BackupRequest
+	(*BackupPart)(nil),               // 78: risknet.v1.BackupPart
+	(*ConfirmBackupRequest)(nil),     // 79: risknet.v1.ConfirmBackupRequest
+	(*ConfirmBackupResponse)(nil),    // 80: risknet.v1.ConfirmBackupResponse
+	(*WitnessRequest)(nil),           // 81: risknet.v1.WitnessRequest
+	(*WitnessResponse)(nil),          // 82: risknet.v1.WitnessResponse
+	(*ChunkRequest)(nil),             // 83: risknet.v1.ChunkRequest
+	(*ChunkResponse)(nil),            // 84: risknet.v1.ChunkResponse
+	(*ExceptionsRequest)(nil),        // 85: risknet.v1.ExceptionsRequest
+	(*IdentityChecksRequest)(nil),    // 86: risknet.v1.IdentityChecksRequest
+	(*ExceptionsPart)(nil),           // 87: risknet.v1.ExceptionsPart
+	(*ExceptionGroup)(nil),           // 88: risknet.v1.ExceptionGroup
+	(*CosignRequest)(nil),            // 89: risknet.v1.CosignRequest
+	(*CosignResponse)(nil),           // 90: risknet.v1.CosignResponse
+	(*Recording)(nil),                // 91: risknet.v1.Recording
+	(*CounterMemory)(nil),            // 92: risknet.v1.CounterMemory
+	(*CounterFills)(nil),             // 93: risknet.v1.CounterFills
+	(*CounterFill)(nil),              // 94: risknet.v1.CounterFill
+	nil,                              // 95: risknet.v1.OwnControls.SharedSettingsEntry
+	(*Head)(nil),                     // 96: risknet.v1.Head
+	(*Scope)(nil),                    // 97: risknet.v1.Scope
+	(*Exit)(nil),                     // 98: risknet.v1.Exit
+	(*Taken)(nil),                    // 99: risknet.v1.Taken
 }
 var file_risknet_v1_network_proto_depIdxs = []int32{
-	6,  // 0: risknet.v1.Receipt.outcomes:type_name -> risknet.v1.Outcome
-	95, // 1: risknet.v1.Receipt.head:type_name -> risknet.v1.Head
-	1,  // 2: risknet.v1.ForwardAnswer.receipt:type_name -> risknet.v1.Receipt
-	9,  // 3: risknet.v1.NetworkResponse.nodes:type_name -> risknet.v1.Node
-	95, // 4: risknet.v1.NetworkResponse.head:type_name -> risknet.v1.Head
-	12, // 5: risknet.v1.RevocationsResponse.revocations:type_name -> risknet.v1.Revocation
-	14, // 6: risknet.v1.ListingsRequest.tokens:type_name -> risknet.v1.AskedListing
-	16, // 7: risknet.v1.ListingsResponse.listings:type_name -> risknet.v1.Listing
-	95, // 8: risknet.v1.ListingsResponse.head:type_name -> risknet.v1.Head
-	96, // 9: risknet.v1.Listing.scope:type_name -> risknet.v1.Scope
-	21, // 10: risknet.v1.Listing.evidence:type_name -> risknet.v1.Evidence
-	97, // 11: risknet.v1.Listing.exit:type_name -> risknet.v1.Exit
-	98, // 12: risknet.v1.Listing.taken:type_name -> risknet.v1.Taken
-	20, // 13: risknet.v1.Listing.identifiers:type_name -> risknet.v1.CaseListing
-	19, // 14: risknet.v1.Listing.findings:type_name -> risknet.v1.Finding
-	17, // 15: risknet.v1.Listing.sides:type_name -> risknet.v1.Sides
-	18, // 16: risknet.v1.Sides.witnesses:type_name -> risknet.v1.PayeeWitness
-	26, // 17: risknet.v1.CompareReportsResponse.matches:type_name -> risknet.v1.ReportMatch
-	25, // 18: risknet.v1.CompareReportsResponse.differences:type_name -> risknet.v1.ReportDifference
-	16, // 19: risknet.v1.FindListingsResponse.listings:type_name -> risknet.v1.Listing
-	95, // 20: risknet.v1.FindListingsResponse.head:type_name -> risknet.v1.Head
-	31, // 21: risknet.v1.ListChangesResponse.changes:type_name -> risknet.v1.ListingChange
-	6,  // 22: risknet.v1.PreviewUndoResponse.outcomes:type_name -> risknet.v1.Outcome
-	38, // 23: risknet.v1.RuleSetsResponse.rule_sets:type_name -> risknet.v1.RuleSet
-	37, // 24: risknet.v1.RuleSetsResponse.off:type_name -> risknet.v1.RuleOff
-	36, // 25: risknet.v1.RuleSetsResponse.staged:type_name -> risknet.v1.StagedRules
-	38, // 26: risknet.v1.RuleSourceResponse.rule_set:type_name -> risknet.v1.RuleSet
-	43, // 27: risknet.v1.InstitutionsResponse.institutions:type_name -> risknet.v1.Institution
-	44, // 28: risknet.v1.Institution.author_keys:type_name -> risknet.v1.AuthorKey
-	49, // 29: risknet.v1.LivesResponse.lives:type_name -> risknet.v1.Life
-	52, // 30: risknet.v1.InstitutionCodesResponse.codes:type_name -> risknet.v1.InstitutionCodes
-	53, // 31: risknet.v1.InstitutionCodes.institutions:type_name -> risknet.v1.InstitutionCode
-	54, // 32: risknet.v1.InstitutionCode.names:type_name -> risknet.v1.InstitutionName
-	95, // 33: risknet.v1.ProtectionsResponse.head:type_name -> risknet.v1.Head
-	57, // 34: risknet.v1.ProtectionsResponse.protections:type_name -> risknet.v1.Protection
-	96, // 35: risknet.v1.Protection.scope:type_name -> risknet.v1.Scope
-	60, // 36: risknet.v1.KeyringResponse.keys:type_name -> risknet.v1.TokenKey
-	96, // 37: risknet.v1.KeyringResponse.scopes:type_name -> risknet.v1.Scope
-	60, // 38: risknet.v1.KeyringResponse.closed_keys:type_name -> risknet.v1.TokenKey
-	52, // 39: risknet.v1.KeyringResponse.institution_codes:type_name -> risknet.v1.InstitutionCodes
-	14, // 40: risknet.v1.Override.tokens:type_name -> risknet.v1.AskedListing
-	96, // 41: risknet.v1.Override.scope:type_name -> risknet.v1.Scope
-	62, // 42: risknet.v1.Override.origin:type_name -> risknet.v1.OverrideOrigin
-	61, // 43: risknet.v1.OverrideBatch.overrides:type_name -> risknet.v1.Override
-	61, // 44: risknet.v1.OverridesResponse.overrides:type_name -> risknet.v1.Override
-	90, // 45: risknet.v1.NodeStatusResponse.recording:type_name -> risknet.v1.Recording
-	70, // 46: risknet.v1.NodeStatusResponse.own_controls:type_name -> risknet.v1.OwnControls
-	91, // 47: risknet.v1.NodeStatusResponse.counters:type_name -> risknet.v1.CounterMemory
-	69, // 48: risknet.v1.NodeStatusResponse.payments:type_name -> risknet.v1.PaymentStatus
-	94, // 49: risknet.v1.OwnControls.shared_settings:type_name -> risknet.v1.OwnControls.SharedSettingsEntry
-	73, // 50: risknet.v1.StatusResponse.rows:type_name -> risknet.v1.StatusRow
-	90, // 51: risknet.v1.StatusRow.recording:type_name -> risknet.v1.Recording
-	70, // 52: risknet.v1.StatusRow.own_controls:type_name -> risknet.v1.OwnControls
-	91, // 53: risknet.v1.StatusRow.counters:type_name -> risknet.v1.CounterMemory
-	69, // 54: risknet.v1.StatusRow.payments:type_name -> risknet.v1.PaymentStatus
-	84, // 55: risknet.v1.IdentityChecksRequest.known:type_name -> risknet.v1.ExceptionsRequest
-	86, // 56: risknet.v1.IdentityChecksRequest.news:type_name -> risknet.v1.ExceptionsPart
-	87, // 57: risknet.v1.ExceptionsPart.groups:type_name -> risknet.v1.ExceptionGroup
-	96, // 58: risknet.v1.ExceptionsPart.scopes:type_name -> risknet.v1.Scope
-	96, // 59: risknet.v1.ExceptionGroup.scope:type_name -> risknet.v1.Scope
-	92, // 60: risknet.v1.CounterMemory.fills:type_name -> risknet.v1.CounterFills
-	93, // 61: risknet.v1.CounterFills.counters:type_name -> risknet.v1.CounterFill
-	0,  // 62: risknet.v1.Commands.Submit:input_type -> risknet.v1.SubmitRequest
-	4,  // 63: risknet.v1.Commands.Absent:input_type -> risknet.v1.AbsentRequest
-	7,  // 64: risknet.v1.Registry.Network:input_type -> risknet.v1.NetworkRequest
-	13, // 65: risknet.v1.Registry.Listings:input_type -> risknet.v1.ListingsRequest
-	22, // 66: risknet.v1.Registry.ExportListings:input_type -> risknet.v1.ExportListingsRequest
-	27, // 67: risknet.v1.Registry.FindListings:input_type -> risknet.v1.FindListingsRequest
-	29, // 68: risknet.v1.Registry.ListChanges:input_type -> risknet.v1.ListChangesRequest
-	32, // 69: risknet.v1.Registry.PreviewUndo:input_type -> risknet.v1.PreviewUndoRequest
-	23, // 70: risknet.v1.Registry.CompareReports:input_type -> risknet.v1.CompareReportsRequest
-	34, // 71: risknet.v1.Registry.RuleSets:input_type -> risknet.v1.RuleSetsRequest
-	39, // 72: risknet.v1.Registry.RuleSource:input_type -> risknet.v1.RuleSourceRequest
-	41, // 73: risknet.v1.Registry.Institutions:input_type -> risknet.v1.InstitutionsRequest
-	45, // 74: risknet.v1.Registry.Policy:input_type -> risknet.v1.PolicyRequest
-	47, // 75: risknet.v1.Registry.Lives:input_type -> risknet.v1.LivesRequest
-	55, // 76: risknet.v1.Registry.Protections:input_type -> risknet.v1.ProtectionsRequest
-	50, // 77: risknet.v1.Registry.InstitutionCodes:input_type -> risknet.v1.InstitutionCodesRequest
-	10, // 78: risknet.v1.Registry.Revocations:input_type -> risknet.v1.RevocationsRequest
-	58, // 79: risknet.v1.Tokens.Keyring:input_type -> risknet.v1.KeyringRequest
-	61, // 80: risknet.v1.Overrides.PutOverride:input_type -> risknet.v1.Override
-	61, // 81: risknet.v1.Overrides.RemoveOverride:input_type -> risknet.v1.Override
-	65, // 82: risknet.v1.Overrides.ListOverrides:input_type -> risknet.v1.OverridesRequest
-	65, // 83: risknet.v1.Overrides.ExportOverrides:input_type -> risknet.v1.OverridesRequest
-	84, // 84: risknet.v1.Overrides.CopyOverrides:input_type -> risknet.v1.ExceptionsRequest
-	63, // 85: risknet.v1.Overrides.PutOverrides:input_type -> risknet.v1.OverrideBatch
-	63, // 86: risknet.v1.Overrides.RemoveOverrides:input_type -> risknet.v1.OverrideBatch
-	67, // 87: risknet.v1.Cluster.NodeStatus:input_type -> risknet.v1.NodeStatusRequest
-	71, // 88: risknet.v1.Cluster.Status:input_type -> risknet.v1.StatusRequest
-	76, // 89: risknet.v1.Cluster.Backup:input_type -> risknet.v1.BackupRequest
-	78, // 90: risknet.v1.Cluster.ConfirmBackup:input_type -> risknet.v1.ConfirmBackupRequest
-	0,  // 91: risknet.v1.Peers.Forward:input_type -> risknet.v1.SubmitRequest
-	74, // 92: risknet.v1.Peers.ReadIndex:input_type -> risknet.v1.ReadIndexRequest
-	80, // 93: risknet.v1.Peers.Witness:input_type -> risknet.v1.WitnessRequest
-	82, // 94: risknet.v1.Peers.Chunk:input_type -> risknet.v1.ChunkRequest
-	88, // 95: risknet.v1.Peers.Cosign:input_type -> risknet.v1.CosignRequest
-	84, // 96: risknet.v1.Peers.Exceptions:input_type -> risknet.v1.ExceptionsRequest
-	85, // 97: risknet.v1.Peers.IdentityChecks:input_type -> risknet.v1.IdentityChecksRequest
-	1,  // 98: risknet.v1.Commands.Submit:output_type -> risknet.v1.Receipt
-	5,  // 99: risknet.v1.Commands.Absent:output_type -> risknet.v1.AbsentResponse
-	8,  // 100: risknet.v1.Registry.Network:output_type -> risknet.v1.NetworkResponse
-	15, // 101: risknet.v1.Registry.Listings:output_type -> risknet.v1.ListingsResponse
-	16, // 102: risknet.v1.Registry.ExportListings:output_type -> risknet.v1.Listing
-	28, // 103: risknet.v1.Registry.FindListings:output_type -> risknet.v1.FindListingsResponse
-	30, // 104: risknet.v1.Registry.ListChanges:output_type -> risknet.v1.ListChangesResponse
-	33, // 105: risknet.v1.Registry.PreviewUndo:output_type -> risknet.v1.PreviewUndoResponse
-	24, // 106: risknet.v1.Registry.CompareReports:output_type -> risknet.v1.CompareReportsResponse
-	35, // 107: risknet.v1.Registry.RuleSets:output_type -> risknet.v1.RuleSetsResponse
-	40, // 108: risknet.v1.Registry.RuleSource:output_type -> risknet.v1.RuleSourceResponse
-	42, // 109: risknet.v1.Registry.Institutions:output_type -> risknet.v1.InstitutionsResponse
-	46, // 110: risknet.v1.Registry.Policy:output_type -> risknet.v1.PolicyResponse
-	48, // 111: risknet.v1.Registry.Lives:output_type -> risknet.v1.LivesResponse
-	56, // 112: risknet.v1.Registry.Protections:output_type -> risknet.v1.ProtectionsResponse
-	51, // 113: risknet.v1.Registry.InstitutionCodes:output_type -> risknet.v1.InstitutionCodesResponse
-	11, // 114: risknet.v1.Registry.Revocations:output_type -> risknet.v1.RevocationsResponse
-	59, // 115: risknet.v1.Tokens.Keyring:output_type -> risknet.v1.KeyringResponse
-	66, // 116: risknet.v1.Overrides.PutOverride:output_type -> risknet.v1.OverridesResponse
-	66, // 117: risknet.v1.Overrides.RemoveOverride:output_type -> risknet.v1.OverridesResponse
-	66, // 118: risknet.v1.Overrides.ListOverrides:output_type -> risknet.v1.OverridesResponse
-	66, // 119: risknet.v1.Overrides.ExportOverrides:output_type -> risknet.v1.OverridesResponse
-	86, // 120: risknet.v1.Overrides.CopyOverrides:output_type -> risknet.v1.ExceptionsPart
-	64, // 121: risknet.v1.Overrides.PutOverrides:output_type -> risknet.v1.OverrideBatchResponse
-	64, // 122: risknet.v1.Overrides.RemoveOverrides:output_type -> risknet.v1.OverrideBatchResponse
-	68, // 123: risknet.v1.Cluster.NodeStatus:output_type -> risknet.v1.NodeStatusResponse
-	72, // 124: risknet.v1.Cluster.Status:output_type -> risknet.v1.StatusResponse
-	77, // 125: risknet.v1.Cluster.Backup:output_type -> risknet.v1.BackupPart
-	79, // 126: risknet.v1.Cluster.ConfirmBackup:output_type -> risknet.v1.ConfirmBackupResponse
-	3,  // 127: risknet.v1.Peers.Forward:output_type -> risknet.v1.ForwardAnswer
-	75, // 128: risknet.v1.Peers.ReadIndex:output_type -> risknet.v1.ReadIndexResponse
-	81, // 129: risknet.v1.Peers.Witness:output_type -> risknet.v1.WitnessResponse
-	83, // 130: risknet.v1.Peers.Chunk:output_type -> risknet.v1.ChunkResponse
-	89, // 131: risknet.v1.Peers.Cosign:output_type -> risknet.v1.CosignResponse
-	86, // 132: risknet.v1.Peers.Exceptions:output_type -> risknet.v1.ExceptionsPart
-	86, // 133: risknet.v1.Peers.IdentityChecks:output_type -> risknet.v1.ExceptionsPart
-	98, // [98:134] is the sub-list for method output_type
-	62, // [62:98] is the sub-list for method input_type
-	62, // [62:62] is the sub-list for extension type_name
-	62, // [62:62] is the sub-list for extension extendee
-	0,  // [0:62] is the sub-list for field type_name
+	6,   // 0: risknet.v1.Receipt.outcomes:type_name -> risknet.v1.Outcome
+	96,  // 1: risknet.v1.Receipt.head:type_name -> risknet.v1.Head
+	1,   // 2: risknet.v1.ForwardAnswer.receipt:type_name -> risknet.v1.Receipt
+	9,   // 3: risknet.v1.NetworkResponse.nodes:type_name -> risknet.v1.Node
+	96,  // 4: risknet.v1.NetworkResponse.head:type_name -> risknet.v1.Head
+	12,  // 5: risknet.v1.RevocationsResponse.revocations:type_name -> risknet.v1.Revocation
+	14,  // 6: risknet.v1.ListingsRequest.tokens:type_name -> risknet.v1.AskedListing
+	16,  // 7: risknet.v1.ListingsResponse.listings:type_name -> risknet.v1.Listing
+	96,  // 8: risknet.v1.ListingsResponse.head:type_name -> risknet.v1.Head
+	97,  // 9: risknet.v1.Listing.scope:type_name -> risknet.v1.Scope
+	21,  // 10: risknet.v1.Listing.evidence:type_name -> risknet.v1.Evidence
+	98,  // 11: risknet.v1.Listing.exit:type_name -> risknet.v1.Exit
+	99,  // 12: risknet.v1.Listing.taken:type_name -> risknet.v1.Taken
+	20,  // 13: risknet.v1.Listing.identifiers:type_name -> risknet.v1.CaseListing
+	19,  // 14: risknet.v1.Listing.findings:type_name -> risknet.v1.Finding
+	17,  // 15: risknet.v1.Listing.sides:type_name -> risknet.v1.Sides
+	18,  // 16: risknet.v1.Sides.witnesses:type_name -> risknet.v1.PayeeWitness
+	26,  // 17: risknet.v1.CompareReportsResponse.matches:type_name -> risknet.v1.ReportMatch
+	25,  // 18: risknet.v1.CompareReportsResponse.differences:type_name -> risknet.v1.ReportDifference
+	16,  // 19: risknet.v1.FindListingsResponse.listings:type_name -> risknet.v1.Listing
+	96,  // 20: risknet.v1.FindListingsResponse.head:type_name -> risknet.v1.Head
+	31,  // 21: risknet.v1.ListChangesResponse.changes:type_name -> risknet.v1.ListingChange
+	6,   // 22: risknet.v1.PreviewUndoResponse.outcomes:type_name -> risknet.v1.Outcome
+	38,  // 23: risknet.v1.RuleSetsResponse.rule_sets:type_name -> risknet.v1.RuleSet
+	37,  // 24: risknet.v1.RuleSetsResponse.off:type_name -> risknet.v1.RuleOff
+	36,  // 25: risknet.v1.RuleSetsResponse.staged:type_name -> risknet.v1.StagedRules
+	38,  // 26: risknet.v1.RuleSourceResponse.rule_set:type_name -> risknet.v1.RuleSet
+	43,  // 27: risknet.v1.InstitutionsResponse.institutions:type_name -> risknet.v1.Institution
+	44,  // 28: risknet.v1.Institution.author_keys:type_name -> risknet.v1.AuthorKey
+	49,  // 29: risknet.v1.LivesResponse.lives:type_name -> risknet.v1.Life
+	52,  // 30: risknet.v1.InstitutionCodesResponse.codes:type_name -> risknet.v1.InstitutionCodes
+	53,  // 31: risknet.v1.InstitutionCodes.institutions:type_name -> risknet.v1.InstitutionCode
+	54,  // 32: risknet.v1.InstitutionCode.names:type_name -> risknet.v1.InstitutionName
+	96,  // 33: risknet.v1.ProtectionsResponse.head:type_name -> risknet.v1.Head
+	57,  // 34: risknet.v1.ProtectionsResponse.protections:type_name -> risknet.v1.Protection
+	97,  // 35: risknet.v1.Protection.scope:type_name -> risknet.v1.Scope
+	60,  // 36: risknet.v1.KeyringResponse.keys:type_name -> risknet.v1.TokenKey
+	97,  // 37: risknet.v1.KeyringResponse.scopes:type_name -> risknet.v1.Scope
+	60,  // 38: risknet.v1.KeyringResponse.closed_keys:type_name -> risknet.v1.TokenKey
+	52,  // 39: risknet.v1.KeyringResponse.institution_codes:type_name -> risknet.v1.InstitutionCodes
+	14,  // 40: risknet.v1.Override.tokens:type_name -> risknet.v1.AskedListing
+	97,  // 41: risknet.v1.Override.scope:type_name -> risknet.v1.Scope
+	62,  // 42: risknet.v1.Override.origin:type_name -> risknet.v1.OverrideOrigin
+	61,  // 43: risknet.v1.OverrideBatch.overrides:type_name -> risknet.v1.Override
+	61,  // 44: risknet.v1.OverridesResponse.overrides:type_name -> risknet.v1.Override
+	91,  // 45: risknet.v1.NodeStatusResponse.recording:type_name -> risknet.v1.Recording
+	71,  // 46: risknet.v1.NodeStatusResponse.own_controls:type_name -> risknet.v1.OwnControls
+	92,  // 47: risknet.v1.NodeStatusResponse.counters:type_name -> risknet.v1.CounterMemory
+	70,  // 48: risknet.v1.NodeStatusResponse.payments:type_name -> risknet.v1.PaymentStatus
+	69,  // 49: risknet.v1.NodeStatusResponse.history_copies:type_name -> risknet.v1.HistoryCopy
+	95,  // 50: risknet.v1.OwnControls.shared_settings:type_name -> risknet.v1.OwnControls.SharedSettingsEntry
+	74,  // 51: risknet.v1.StatusResponse.rows:type_name -> risknet.v1.StatusRow
+	91,  // 52: risknet.v1.StatusRow.recording:type_name -> risknet.v1.Recording
+	71,  // 53: risknet.v1.StatusRow.own_controls:type_name -> risknet.v1.OwnControls
+	92,  // 54: risknet.v1.StatusRow.counters:type_name -> risknet.v1.CounterMemory
+	70,  // 55: risknet.v1.StatusRow.payments:type_name -> risknet.v1.PaymentStatus
+	69,  // 56: risknet.v1.StatusRow.history_copies:type_name -> risknet.v1.HistoryCopy
+	85,  // 57: risknet.v1.IdentityChecksRequest.known:type_name -> risknet.v1.ExceptionsRequest
+	87,  // 58: risknet.v1.IdentityChecksRequest.news:type_name -> risknet.v1.ExceptionsPart
+	88,  // 59: risknet.v1.ExceptionsPart.groups:type_name -> risknet.v1.ExceptionGroup
+	97,  // 60: risknet.v1.ExceptionsPart.scopes:type_name -> risknet.v1.Scope
+	97,  // 61: risknet.v1.ExceptionGroup.scope:type_name -> risknet.v1.Scope
+	93,  // 62: risknet.v1.CounterMemory.fills:type_name -> risknet.v1.CounterFills
+	94,  // 63: risknet.v1.CounterFills.counters:type_name -> risknet.v1.CounterFill
+	0,   // 64: risknet.v1.Commands.Submit:input_type -> risknet.v1.SubmitRequest
+	4,   // 65: risknet.v1.Commands.Absent:input_type -> risknet.v1.AbsentRequest
+	7,   // 66: risknet.v1.Registry.Network:input_type -> risknet.v1.NetworkRequest
+	13,  // 67: risknet.v1.Registry.Listings:input_type -> risknet.v1.ListingsRequest
+	22,  // 68: risknet.v1.Registry.ExportListings:input_type -> risknet.v1.ExportListingsRequest
+	27,  // 69: risknet.v1.Registry.FindListings:input_type -> risknet.v1.FindListingsRequest
+	29,  // 70: risknet.v1.Registry.ListChanges:input_type -> risknet.v1.ListChangesRequest
+	32,  // 71: risknet.v1.Registry.PreviewUndo:input_type -> risknet.v1.PreviewUndoRequest
+	23,  // 72: risknet.v1.Registry.CompareReports:input_type -> risknet.v1.CompareReportsRequest
+	34,  // 73: risknet.v1.Registry.RuleSets:input_type -> risknet.v1.RuleSetsRequest
+	39,  // 74: risknet.v1.Registry.RuleSource:input_type -> risknet.v1.RuleSourceRequest
+	41,  // 75: risknet.v1.Registry.Institutions:input_type -> risknet.v1.InstitutionsRequest
+	45,  // 76: risknet.v1.Registry.Policy:input_type -> risknet.v1.PolicyRequest
+	47,  // 77: risknet.v1.Registry.Lives:input_type -> risknet.v1.LivesRequest
+	55,  // 78: risknet.v1.Registry.Protections:input_type -> risknet.v1.ProtectionsRequest
+	50,  // 79: risknet.v1.Registry.InstitutionCodes:input_type -> risknet.v1.InstitutionCodesRequest
+	10,  // 80: risknet.v1.Registry.Revocations:input_type -> risknet.v1.RevocationsRequest
+	58,  // 81: risknet.v1.Tokens.Keyring:input_type -> risknet.v1.KeyringRequest
+	61,  // 82: risknet.v1.Overrides.PutOverride:input_type -> risknet.v1.Override
+	61,  // 83: risknet.v1.Overrides.RemoveOverride:input_type -> risknet.v1.Override
+	65,  // 84: risknet.v1.Overrides.ListOverrides:input_type -> risknet.v1.OverridesRequest
+	65,  // 85: risknet.v1.Overrides.ExportOverrides:input_type -> risknet.v1.OverridesRequest
+	85,  // 86: risknet.v1.Overrides.CopyOverrides:input_type -> risknet.v1.ExceptionsRequest
+	63,  // 87: risknet.v1.Overrides.PutOverrides:input_type -> risknet.v1.OverrideBatch
+	63,  // 88: risknet.v1.Overrides.RemoveOverrides:input_type -> risknet.v1.OverrideBatch
+	67,  // 89: risknet.v1.Cluster.NodeStatus:input_type -> risknet.v1.NodeStatusRequest
+	72,  // 90: risknet.v1.Cluster.Status:input_type -> risknet.v1.StatusRequest
+	77,  // 91: risknet.v1.Cluster.Backup:input_type -> risknet.v1.BackupRequest
+	79,  // 92: risknet.v1.Cluster.ConfirmBackup:input_type -> risknet.v1.ConfirmBackupRequest
+	0,   // 93: risknet.v1.Peers.Forward:input_type -> risknet.v1.SubmitRequest
+	75,  // 94: risknet.v1.Peers.ReadIndex:input_type -> risknet.v1.ReadIndexRequest
+	81,  // 95: risknet.v1.Peers.Witness:input_type -> risknet.v1.WitnessRequest
+	83,  // 96: risknet.v1.Peers.Chunk:input_type -> risknet.v1.ChunkRequest
+	89,  // 97: risknet.v1.Peers.Cosign:input_type -> risknet.v1.CosignRequest
+	85,  // 98: risknet.v1.Peers.Exceptions:input_type -> risknet.v1.ExceptionsRequest
+	86,  // 99: risknet.v1.Peers.IdentityChecks:input_type -> risknet.v1.IdentityChecksRequest
+	1,   // 100: risknet.v1.Commands.Submit:output_type -> risknet.v1.Receipt
+	5,   // 101: risknet.v1.Commands.Absent:output_type -> risknet.v1.AbsentResponse
+	8,   // 102: risknet.v1.Registry.Network:output_type -> risknet.v1.NetworkResponse
+	15,  // 103: risknet.v1.Registry.Listings:output_type -> risknet.v1.ListingsResponse
+	16,  // 104: risknet.v1.Registry.ExportListings:output_type -> risknet.v1.Listing
+	28,  // 105: risknet.v1.Registry.FindListings:output_type -> risknet.v1.FindListingsResponse
+	30,  // 106: risknet.v1.Registry.ListChanges:output_type -> risknet.v1.ListChangesResponse
+	33,  // 107: risknet.v1.Registry.PreviewUndo:output_type -> risknet.v1.PreviewUndoResponse
+	24,  // 108: risknet.v1.Registry.CompareReports:output_type -> risknet.v1.CompareReportsResponse
+	35,  // 109: risknet.v1.Registry.RuleSets:output_type -> risknet.v1.RuleSetsResponse
+	40,  // 110: risknet.v1.Registry.RuleSource:output_type -> risknet.v1.RuleSourceResponse
+	42,  // 111: risknet.v1.Registry.Institutions:output_type -> risknet.v1.InstitutionsResponse
+	46,  // 112: risknet.v1.Registry.Policy:output_type -> risknet.v1.PolicyResponse
+	48,  // 113: risknet.v1.Registry.Lives:output_type -> risknet.v1.LivesResponse
+	56,  // 114: risknet.v1.Registry.Protections:output_type -> risknet.v1.ProtectionsResponse
+	51,  // 115: risknet.v1.Registry.InstitutionCodes:output_type -> risknet.v1.InstitutionCodesResponse
+	11,  // 116: risknet.v1.Registry.Revocations:output_type -> risknet.v1.RevocationsResponse
+	59,  // 117: risknet.v1.Tokens.Keyring:output_type -> risknet.v1.KeyringResponse
+	66,  // 118: risknet.v1.Overrides.PutOverride:output_type -> risknet.v1.OverridesResponse
+	66,  // 119: risknet.v1.Overrides.RemoveOverride:output_type -> risknet.v1.OverridesResponse
+	66,  // 120: risknet.v1.Overrides.ListOverrides:output_type -> risknet.v1.OverridesResponse
+	66,  // 121: risknet.v1.Overrides.ExportOverrides:output_type -> risknet.v1.OverridesResponse
+	87,  // 122: risknet.v1.Overrides.CopyOverrides:output_type -> risknet.v1.ExceptionsPart
+	64,  // 123: risknet.v1.Overrides.PutOverrides:output_type -> risknet.v1.OverrideBatchResponse
+	64,  // 124: risknet.v1.Overrides.RemoveOverrides:output_type -> risknet.v1.OverrideBatchResponse
+	68,  // 125: risknet.v1.Cluster.NodeStatus:output_type -> risknet.v1.NodeStatusResponse
+	73,  // 126: risknet.v1.Cluster.Status:output_type -> risknet.v1.StatusResponse
+	78,  // 127: risknet.v1.Cluster.Backup:output_type -> risknet.v1.BackupPart
+	80,  // 128: risknet.v1.Cluster.ConfirmBackup:output_type -> risknet.v1.ConfirmBackupResponse
+	3,   // 129: risknet.v1.Peers.Forward:output_type -> risknet.v1.ForwardAnswer
+	76,  // 130: risknet.v1.Peers.ReadIndex:output_type -> risknet.v1.ReadIndexResponse
+	82,  // 131: risknet.v1.Peers.Witness:output_type -> risknet.v1.WitnessResponse
+	84,  // 132: risknet.v1.Peers.Chunk:output_type -> risknet.v1.ChunkResponse
+	90,  // 133: risknet.v1.Peers.Cosign:output_type -> risknet.v1.CosignResponse
+	87,  // 134: risknet.v1.Peers.Exceptions:output_type -> risknet.v1.ExceptionsPart
+	87,  // 135: risknet.v1.Peers.IdentityChecks:output_type -> risknet.v1.ExceptionsPart
+	100, // [100:136] is the sub-list for method output_type
+	64,  // [64:100] is the sub-list for method input_type
+	64,  // [64:64] is the sub-list for extension type_name
+	64,  // [64:64] is the sub-list for extension extendee
+	0,   // [0:64] is the sub-list for field type_name
 }
 
 func init() { file_risknet_v1_network_proto_init() }
@@ -7934,14 +8043,14 @@ func file_risknet_v1_network_proto_init() {
 	file_risknet_v1_network_proto_msgTypes[5].OneofWrappers = []any{}
 	file_risknet_v1_network_proto_msgTypes[27].OneofWrappers = []any{}
 	file_risknet_v1_network_proto_msgTypes[68].OneofWrappers = []any{}
-	file_risknet_v1_network_proto_msgTypes[73].OneofWrappers = []any{}
+	file_risknet_v1_network_proto_msgTypes[74].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_risknet_v1_network_proto_rawDesc), len(file_risknet_v1_network_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   95,
+			NumMessages:   96,
 			NumExtensions: 0,
 			NumServices:   6,
 		},

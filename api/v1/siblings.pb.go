@@ -4,7 +4,7 @@
 // 	protoc        (unknown)
 // source: risknet/v1/siblings.proto
 
-// Confirms that a second node of an institution has its own data, and passes payments to it.
+// Confirms that a second node of an institution has its own data, and passes payments and records to it.
 
 package apiv1
 
@@ -23,6 +23,481 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+type CopyLogsRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The name of the calling node.
+	Node string `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
+	// By the log's name, such as allowed.
+	Logs          map[string]*LogRequest `protobuf:"bytes,2,rep,name=logs,proto3" json:"logs,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CopyLogsRequest) Reset() {
+	*x = CopyLogsRequest{}
+	mi := &file_risknet_v1_siblings_proto_msgTypes[0]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CopyLogsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CopyLogsRequest) ProtoMessage() {}
+
+func (x *CopyLogsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_risknet_v1_siblings_proto_msgTypes[0]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CopyLogsRequest.ProtoReflect.Descriptor instead.
+func (*CopyLogsRequest) Descriptor() ([]byte, []int) {
+	return file_risknet_v1_siblings_proto_rawDescGZIP(), []int{0}
+}
+
+func (x *CopyLogsRequest) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *CopyLogsRequest) GetLogs() map[string]*LogRequest {
+	if x != nil {
+		return x.Logs
+	}
+	return nil
+}
+
+type CopyLogsResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Lacks the logs that the called node does not keep.
+	Logs map[string]*LogResponse `protobuf:"bytes,1,rep,name=logs,proto3" json:"logs,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// When this process first had all records of the calling node, in Unix milliseconds. Zero if it has not.
+	FollowedSinceMs int64 `protobuf:"varint,2,opt,name=followed_since_ms,json=followedSinceMs,proto3" json:"followed_since_ms,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
+}
+
+func (x *CopyLogsResponse) Reset() {
+	*x = CopyLogsResponse{}
+	mi := &file_risknet_v1_siblings_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CopyLogsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CopyLogsResponse) ProtoMessage() {}
+
+func (x *CopyLogsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_risknet_v1_siblings_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CopyLogsResponse.ProtoReflect.Descriptor instead.
+func (*CopyLogsResponse) Descriptor() ([]byte, []int) {
+	return file_risknet_v1_siblings_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *CopyLogsResponse) GetLogs() map[string]*LogResponse {
+	if x != nil {
+		return x.Logs
+	}
+	return nil
+}
+
+func (x *CopyLogsResponse) GetFollowedSinceMs() int64 {
+	if x != nil {
+		return x.FollowedSinceMs
+	}
+	return 0
+}
+
+type LogRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// From the last response. Zero if there was none.
+	Run     uint64 `protobuf:"fixed64,1,opt,name=run,proto3" json:"run,omitempty"`
+	Version uint64 `protobuf:"varint,2,opt,name=version,proto3" json:"version,omitempty"`
+	// Without data. The most urgent comes first.
+	Wanted        []*SegmentPart `protobuf:"bytes,3,rep,name=wanted,proto3" json:"wanted,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LogRequest) Reset() {
+	*x = LogRequest{}
+	mi := &file_risknet_v1_siblings_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LogRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LogRequest) ProtoMessage() {}
+
+func (x *LogRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_risknet_v1_siblings_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LogRequest.ProtoReflect.Descriptor instead.
+func (*LogRequest) Descriptor() ([]byte, []int) {
+	return file_risknet_v1_siblings_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *LogRequest) GetRun() uint64 {
+	if x != nil {
+		return x.Run
+	}
+	return 0
+}
+
+func (x *LogRequest) GetVersion() uint64 {
+	if x != nil {
+		return x.Version
+	}
+	return 0
+}
+
+func (x *LogRequest) GetWanted() []*SegmentPart {
+	if x != nil {
+		return x.Wanted
+	}
+	return nil
+}
+
+type LogResponse struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Run     uint64                 `protobuf:"fixed64,1,opt,name=run,proto3" json:"run,omitempty"`
+	Version uint64                 `protobuf:"varint,2,opt,name=version,proto3" json:"version,omitempty"`
+	// The segments that have changed since the request's version. All of them if the run is another one.
+	Segments []*LogSegment `protobuf:"bytes,3,rep,name=segments,proto3" json:"segments,omitempty"`
+	// The first of the wanted parts.
+	Parts []*SegmentPart `protobuf:"bytes,4,rep,name=parts,proto3" json:"parts,omitempty"`
+	// The time of the newest record that the log has removed.
+	RemovedUntilMs int64 `protobuf:"varint,5,opt,name=removed_until_ms,json=removedUntilMs,proto3" json:"removed_until_ms,omitempty"`
+	// The periods whose records were lost.
+	Lost          []*LostPeriod `protobuf:"bytes,6,rep,name=lost,proto3" json:"lost,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LogResponse) Reset() {
+	*x = LogResponse{}
+	mi := &file_risknet_v1_siblings_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LogResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LogResponse) ProtoMessage() {}
+
+func (x *LogResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_risknet_v1_siblings_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LogResponse.ProtoReflect.Descriptor instead.
+func (*LogResponse) Descriptor() ([]byte, []int) {
+	return file_risknet_v1_siblings_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *LogResponse) GetRun() uint64 {
+	if x != nil {
+		return x.Run
+	}
+	return 0
+}
+
+func (x *LogResponse) GetVersion() uint64 {
+	if x != nil {
+		return x.Version
+	}
+	return 0
+}
+
+func (x *LogResponse) GetSegments() []*LogSegment {
+	if x != nil {
+		return x.Segments
+	}
+	return nil
+}
+
+func (x *LogResponse) GetParts() []*SegmentPart {
+	if x != nil {
+		return x.Parts
+	}
+	return nil
+}
+
+func (x *LogResponse) GetRemovedUntilMs() int64 {
+	if x != nil {
+		return x.RemovedUntilMs
+	}
+	return 0
+}
+
+func (x *LogResponse) GetLost() []*LostPeriod {
+	if x != nil {
+		return x.Lost
+	}
+	return nil
+}
+
+// LogSegment is one file of a log. One node has written it, and it only grows.
+type LogSegment struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Id    uint64                 `protobuf:"fixed64,1,opt,name=id,proto3" json:"id,omitempty"`
+	// The name of that node, and the file's number in its log.
+	Origin   string `protobuf:"bytes,2,opt,name=origin,proto3" json:"origin,omitempty"`
+	Number   uint32 `protobuf:"varint,3,opt,name=number,proto3" json:"number,omitempty"`
+	Size     int64  `protobuf:"varint,4,opt,name=size,proto3" json:"size,omitempty"`
+	NewestMs int64  `protobuf:"varint,5,opt,name=newest_ms,json=newestMs,proto3" json:"newest_ms,omitempty"`
+	// The called node is writing it.
+	Open bool `protobuf:"varint,6,opt,name=open,proto3" json:"open,omitempty"`
+	// The called node expects no more of it.
+	Sealed        bool `protobuf:"varint,7,opt,name=sealed,proto3" json:"sealed,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LogSegment) Reset() {
+	*x = LogSegment{}
+	mi := &file_risknet_v1_siblings_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LogSegment) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LogSegment) ProtoMessage() {}
+
+func (x *LogSegment) ProtoReflect() protoreflect.Message {
+	mi := &file_risknet_v1_siblings_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LogSegment.ProtoReflect.Descriptor instead.
+func (*LogSegment) Descriptor() ([]byte, []int) {
+	return file_risknet_v1_siblings_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *LogSegment) GetId() uint64 {
+	if x != nil {
+		return x.Id
+	}
+	return 0
+}
+
+func (x *LogSegment) GetOrigin() string {
+	if x != nil {
+		return x.Origin
+	}
+	return ""
+}
+
+func (x *LogSegment) GetNumber() uint32 {
+	if x != nil {
+		return x.Number
+	}
+	return 0
+}
+
+func (x *LogSegment) GetSize() int64 {
+	if x != nil {
+		return x.Size
+	}
+	return 0
+}
+
+func (x *LogSegment) GetNewestMs() int64 {
+	if x != nil {
+		return x.NewestMs
+	}
+	return 0
+}
+
+func (x *LogSegment) GetOpen() bool {
+	if x != nil {
+		return x.Open
+	}
+	return false
+}
+
+func (x *LogSegment) GetSealed() bool {
+	if x != nil {
+		return x.Sealed
+	}
+	return false
+}
+
+type SegmentPart struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Id     uint64                 `protobuf:"fixed64,1,opt,name=id,proto3" json:"id,omitempty"`
+	Offset int64                  `protobuf:"varint,2,opt,name=offset,proto3" json:"offset,omitempty"`
+	Data   []byte                 `protobuf:"bytes,3,opt,name=data,proto3" json:"data,omitempty"`
+	// The called node no longer has the segment.
+	Gone          bool `protobuf:"varint,4,opt,name=gone,proto3" json:"gone,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SegmentPart) Reset() {
+	*x = SegmentPart{}
+	mi := &file_risknet_v1_siblings_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SegmentPart) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SegmentPart) ProtoMessage() {}
+
+func (x *SegmentPart) ProtoReflect() protoreflect.Message {
+	mi := &file_risknet_v1_siblings_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SegmentPart.ProtoReflect.Descriptor instead.
+func (*SegmentPart) Descriptor() ([]byte, []int) {
+	return file_risknet_v1_siblings_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *SegmentPart) GetId() uint64 {
+	if x != nil {
+		return x.Id
+	}
+	return 0
+}
+
+func (x *SegmentPart) GetOffset() int64 {
+	if x != nil {
+		return x.Offset
+	}
+	return 0
+}
+
+func (x *SegmentPart) GetData() []byte {
+	if x != nil {
+		return x.Data
+	}
+	return nil
+}
+
+func (x *SegmentPart) GetGone() bool {
+	if x != nil {
+		return x.Gone
+	}
+	return false
+}
+
+type LostPeriod struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	FromMs        int64                  `protobuf:"varint,1,opt,name=from_ms,json=fromMs,proto3" json:"from_ms,omitempty"`
+	ToMs          int64                  `protobuf:"varint,2,opt,name=to_ms,json=toMs,proto3" json:"to_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LostPeriod) Reset() {
+	*x = LostPeriod{}
+	mi := &file_risknet_v1_siblings_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LostPeriod) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LostPeriod) ProtoMessage() {}
+
+func (x *LostPeriod) ProtoReflect() protoreflect.Message {
+	mi := &file_risknet_v1_siblings_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LostPeriod.ProtoReflect.Descriptor instead.
+func (*LostPeriod) Descriptor() ([]byte, []int) {
+	return file_risknet_v1_siblings_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *LostPeriod) GetFromMs() int64 {
+	if x != nil {
+		return x.FromMs
+	}
+	return 0
+}
+
+func (x *LostPeriod) GetToMs() int64 {
+	if x != nil {
+		return x.ToMs
+	}
+	return 0
+}
+
 type ListCountersRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -31,7 +506,7 @@ type ListCountersRequest struct {
 
 func (x *ListCountersRequest) Reset() {
 	*x = ListCountersRequest{}
-	mi := &file_risknet_v1_siblings_proto_msgTypes[0]
+	mi := &file_risknet_v1_siblings_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -43,7 +518,7 @@ func (x *ListCountersRequest) String() string {
 func (*ListCountersRequest) ProtoMessage() {}
 
 func (x *ListCountersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_siblings_proto_msgTypes[0]
+	mi := &file_risknet_v1_siblings_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -56,7 +531,7 @@ func (x *ListCountersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCountersRequest.ProtoReflect.Descriptor instead.
 func (*ListCountersRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_siblings_proto_rawDescGZIP(), []int{0}
+	return file_risknet_v1_siblings_proto_rawDescGZIP(), []int{7}
 }
 
 type ListCountersResponse struct {
@@ -70,7 +545,7 @@ type ListCountersResponse struct {
 
 func (x *ListCountersResponse) Reset() {
 	*x = ListCountersResponse{}
-	mi := &file_risknet_v1_siblings_proto_msgTypes[1]
+	mi := &file_risknet_v1_siblings_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -82,7 +557,7 @@ func (x *ListCountersResponse) String() string {
 func (*ListCountersResponse) ProtoMessage() {}
 
 func (x *ListCountersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_siblings_proto_msgTypes[1]
+	mi := &file_risknet_v1_siblings_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -95,7 +570,7 @@ func (x *ListCountersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCountersResponse.ProtoReflect.Descriptor instead.
 func (*ListCountersResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_siblings_proto_rawDescGZIP(), []int{1}
+	return file_risknet_v1_siblings_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ListCountersResponse) GetCounters() []*SiblingCounter {
@@ -124,7 +599,7 @@ type SiblingCounter struct {
 
 func (x *SiblingCounter) Reset() {
 	*x = SiblingCounter{}
-	mi := &file_risknet_v1_siblings_proto_msgTypes[2]
+	mi := &file_risknet_v1_siblings_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -136,7 +611,7 @@ func (x *SiblingCounter) String() string {
 func (*SiblingCounter) ProtoMessage() {}
 
 func (x *SiblingCounter) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_siblings_proto_msgTypes[2]
+	mi := &file_risknet_v1_siblings_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -149,7 +624,7 @@ func (x *SiblingCounter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SiblingCounter.ProtoReflect.Descriptor instead.
 func (*SiblingCounter) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_siblings_proto_rawDescGZIP(), []int{2}
+	return file_risknet_v1_siblings_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *SiblingCounter) GetId() uint64 {
@@ -182,7 +657,7 @@ type CopyCounterRequest struct {
 
 func (x *CopyCounterRequest) Reset() {
 	*x = CopyCounterRequest{}
-	mi := &file_risknet_v1_siblings_proto_msgTypes[3]
+	mi := &file_risknet_v1_siblings_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -194,7 +669,7 @@ func (x *CopyCounterRequest) String() string {
 func (*CopyCounterRequest) ProtoMessage() {}
 
 func (x *CopyCounterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_siblings_proto_msgTypes[3]
+	mi := &file_risknet_v1_siblings_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -207,7 +682,7 @@ func (x *CopyCounterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopyCounterRequest.ProtoReflect.Descriptor instead.
 func (*CopyCounterRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_siblings_proto_rawDescGZIP(), []int{3}
+	return file_risknet_v1_siblings_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *CopyCounterRequest) GetId() uint64 {
@@ -227,7 +702,7 @@ type CopyCounterResponse struct {
 
 func (x *CopyCounterResponse) Reset() {
 	*x = CopyCounterResponse{}
-	mi := &file_risknet_v1_siblings_proto_msgTypes[4]
+	mi := &file_risknet_v1_siblings_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -239,7 +714,7 @@ func (x *CopyCounterResponse) String() string {
 func (*CopyCounterResponse) ProtoMessage() {}
 
 func (x *CopyCounterResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_siblings_proto_msgTypes[4]
+	mi := &file_risknet_v1_siblings_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -252,7 +727,7 @@ func (x *CopyCounterResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopyCounterResponse.ProtoReflect.Descriptor instead.
 func (*CopyCounterResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_siblings_proto_rawDescGZIP(), []int{4}
+	return file_risknet_v1_siblings_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *CopyCounterResponse) GetData() []byte {
@@ -270,7 +745,7 @@ type AwaitCopyRequest struct {
 
 func (x *AwaitCopyRequest) Reset() {
 	*x = AwaitCopyRequest{}
-	mi := &file_risknet_v1_siblings_proto_msgTypes[5]
+	mi := &file_risknet_v1_siblings_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -282,7 +757,7 @@ func (x *AwaitCopyRequest) String() string {
 func (*AwaitCopyRequest) ProtoMessage() {}
 
 func (x *AwaitCopyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_siblings_proto_msgTypes[5]
+	mi := &file_risknet_v1_siblings_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -295,7 +770,7 @@ func (x *AwaitCopyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitCopyRequest.ProtoReflect.Descriptor instead.
 func (*AwaitCopyRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_siblings_proto_rawDescGZIP(), []int{5}
+	return file_risknet_v1_siblings_proto_rawDescGZIP(), []int{12}
 }
 
 type AwaitCopyResponse struct {
@@ -308,7 +783,7 @@ type AwaitCopyResponse struct {
 
 func (x *AwaitCopyResponse) Reset() {
 	*x = AwaitCopyResponse{}
-	mi := &file_risknet_v1_siblings_proto_msgTypes[6]
+	mi := &file_risknet_v1_siblings_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -320,7 +795,7 @@ func (x *AwaitCopyResponse) String() string {
 func (*AwaitCopyResponse) ProtoMessage() {}
 
 func (x *AwaitCopyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_siblings_proto_msgTypes[6]
+	mi := &file_risknet_v1_siblings_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -333,7 +808,7 @@ func (x *AwaitCopyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitCopyResponse.ProtoReflect.Descriptor instead.
 func (*AwaitCopyResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_siblings_proto_rawDescGZIP(), []int{6}
+	return file_risknet_v1_siblings_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *AwaitCopyResponse) GetUnconfirmed() bool {
@@ -353,7 +828,7 @@ type CopyNowRequest struct {
 
 func (x *CopyNowRequest) Reset() {
 	*x = CopyNowRequest{}
-	mi := &file_risknet_v1_siblings_proto_msgTypes[7]
+	mi := &file_risknet_v1_siblings_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -365,7 +840,7 @@ func (x *CopyNowRequest) String() string {
 func (*CopyNowRequest) ProtoMessage() {}
 
 func (x *CopyNowRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_siblings_proto_msgTypes[7]
+	mi := &file_risknet_v1_siblings_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -378,7 +853,7 @@ func (x *CopyNowRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopyNowRequest.ProtoReflect.Descriptor instead.
 func (*CopyNowRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_siblings_proto_rawDescGZIP(), []int{7}
+	return file_risknet_v1_siblings_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *CopyNowRequest) GetNode() string {
@@ -396,7 +871,7 @@ type CopyNowResponse struct {
 
 func (x *CopyNowResponse) Reset() {
 	*x = CopyNowResponse{}
-	mi := &file_risknet_v1_siblings_proto_msgTypes[8]
+	mi := &file_risknet_v1_siblings_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -408,7 +883,7 @@ func (x *CopyNowResponse) String() string {
 func (*CopyNowResponse) ProtoMessage() {}
 
 func (x *CopyNowResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_siblings_proto_msgTypes[8]
+	mi := &file_risknet_v1_siblings_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -421,7 +896,7 @@ func (x *CopyNowResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopyNowResponse.ProtoReflect.Descriptor instead.
 func (*CopyNowResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_siblings_proto_rawDescGZIP(), []int{8}
+	return file_risknet_v1_siblings_proto_rawDescGZIP(), []int{15}
 }
 
 type FollowPaymentsRequest struct {
@@ -437,7 +912,7 @@ type FollowPaymentsRequest struct {
 
 func (x *FollowPaymentsRequest) Reset() {
 	*x = FollowPaymentsRequest{}
-	mi := &file_risknet_v1_siblings_proto_msgTypes[9]
+	mi := &file_risknet_v1_siblings_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -449,7 +924,7 @@ func (x *FollowPaymentsRequest) String() string {
 func (*FollowPaymentsRequest) ProtoMessage() {}
 
 func (x *FollowPaymentsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_siblings_proto_msgTypes[9]
+	mi := &file_risknet_v1_siblings_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -462,7 +937,7 @@ func (x *FollowPaymentsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowPaymentsRequest.ProtoReflect.Descriptor instead.
 func (*FollowPaymentsRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_siblings_proto_rawDescGZIP(), []int{9}
+	return file_risknet_v1_siblings_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *FollowPaymentsRequest) GetFeed() uint64 {
@@ -508,7 +983,7 @@ type FollowPaymentsResponse struct {
 
 func (x *FollowPaymentsResponse) Reset() {
 	*x = FollowPaymentsResponse{}
-	mi := &file_risknet_v1_siblings_proto_msgTypes[10]
+	mi := &file_risknet_v1_siblings_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -520,7 +995,7 @@ func (x *FollowPaymentsResponse) String() string {
 func (*FollowPaymentsResponse) ProtoMessage() {}
 
 func (x *FollowPaymentsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_siblings_proto_msgTypes[10]
+	mi := &file_risknet_v1_siblings_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -533,7 +1008,7 @@ func (x *FollowPaymentsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowPaymentsResponse.ProtoReflect.Descriptor instead.
 func (*FollowPaymentsResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_siblings_proto_rawDescGZIP(), []int{10}
+	return file_risknet_v1_siblings_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *FollowPaymentsResponse) GetFeed() uint64 {
@@ -590,7 +1065,49 @@ var File_risknet_v1_siblings_proto protoreflect.FileDescriptor
 const file_risknet_v1_siblings_proto_rawDesc = "" +
 	"\n" +
 	"\x19risknet/v1/siblings.proto\x12\n" +
-	"risknet.v1\"\x15\n" +
+	"risknet.v1\"\xb1\x01\n" +
+	"\x0fCopyLogsRequest\x12\x12\n" +
+	"\x04node\x18\x01 \x01(\tR\x04node\x129\n" +
+	"\x04logs\x18\x02 \x03(\v2%.risknet.v1.CopyLogsRequest.LogsEntryR\x04logs\x1aO\n" +
+	"\tLogsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12,\n" +
+	"\x05value\x18\x02 \x01(\v2\x16.risknet.v1.LogRequestR\x05value:\x028\x01\"\xcc\x01\n" +
+	"\x10CopyLogsResponse\x12:\n" +
+	"\x04logs\x18\x01 \x03(\v2&.risknet.v1.CopyLogsResponse.LogsEntryR\x04logs\x12*\n" +
+	"\x11followed_since_ms\x18\x02 \x01(\x03R\x0ffollowedSinceMs\x1aP\n" +
+	"\tLogsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12-\n" +
+	"\x05value\x18\x02 \x01(\v2\x17.risknet.v1.LogResponseR\x05value:\x028\x01\"i\n" +
+	"\n" +
+	"LogRequest\x12\x10\n" +
+	"\x03run\x18\x01 \x01(\x06R\x03run\x12\x18\n" +
+	"\aversion\x18\x02 \x01(\x04R\aversion\x12/\n" +
+	"\x06wanted\x18\x03 \x03(\v2\x17.risknet.v1.SegmentPartR\x06wanted\"\xf2\x01\n" +
+	"\vLogResponse\x12\x10\n" +
+	"\x03run\x18\x01 \x01(\x06R\x03run\x12\x18\n" +
+	"\aversion\x18\x02 \x01(\x04R\aversion\x122\n" +
+	"\bsegments\x18\x03 \x03(\v2\x16.risknet.v1.LogSegmentR\bsegments\x12-\n" +
+	"\x05parts\x18\x04 \x03(\v2\x17.risknet.v1.SegmentPartR\x05parts\x12(\n" +
+	"\x10removed_until_ms\x18\x05 \x01(\x03R\x0eremovedUntilMs\x12*\n" +
+	"\x04lost\x18\x06 \x03(\v2\x16.risknet.v1.LostPeriodR\x04lost\"\xa9\x01\n" +
+	"\n" +
+	"LogSegment\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\x06R\x02id\x12\x16\n" +
+	"\x06origin\x18\x02 \x01(\tR\x06origin\x12\x16\n" +
+	"\x06number\x18\x03 \x01(\rR\x06number\x12\x12\n" +
+	"\x04size\x18\x04 \x01(\x03R\x04size\x12\x1b\n" +
+	"\tnewest_ms\x18\x05 \x01(\x03R\bnewestMs\x12\x12\n" +
+	"\x04open\x18\x06 \x01(\bR\x04open\x12\x16\n" +
+	"\x06sealed\x18\a \x01(\bR\x06sealed\"]\n" +
+	"\vSegmentPart\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\x06R\x02id\x12\x16\n" +
+	"\x06offset\x18\x02 \x01(\x03R\x06offset\x12\x12\n" +
+	"\x04data\x18\x03 \x01(\fR\x04data\x12\x12\n" +
+	"\x04gone\x18\x04 \x01(\bR\x04gone\":\n" +
+	"\n" +
+	"LostPeriod\x12\x17\n" +
+	"\afrom_ms\x18\x01 \x01(\x03R\x06fromMs\x12\x13\n" +
+	"\x05to_ms\x18\x02 \x01(\x03R\x04toMs\"\x15\n" +
 	"\x13ListCountersRequest\"f\n" +
 	"\x14ListCountersResponse\x126\n" +
 	"\bcounters\x18\x01 \x03(\v2\x1a.risknet.v1.SiblingCounterR\bcounters\x12\x16\n" +
@@ -622,13 +1139,14 @@ const file_risknet_v1_siblings_proto_rawDesc = "" +
 	"\x05at_ms\x18\x06 \x01(\x03R\x04atMs\x12\x1e\n" +
 	"\n" +
 	"incomplete\x18\a \x01(\bR\n" +
-	"incomplete2\x98\x03\n" +
+	"incomplete2\xdf\x03\n" +
 	"\bSiblings\x12H\n" +
 	"\tAwaitCopy\x12\x1c.risknet.v1.AwaitCopyRequest\x1a\x1d.risknet.v1.AwaitCopyResponse\x12B\n" +
 	"\aCopyNow\x12\x1a.risknet.v1.CopyNowRequest\x1a\x1b.risknet.v1.CopyNowResponse\x12Y\n" +
 	"\x0eFollowPayments\x12!.risknet.v1.FollowPaymentsRequest\x1a\".risknet.v1.FollowPaymentsResponse0\x01\x12Q\n" +
 	"\fListCounters\x12\x1f.risknet.v1.ListCountersRequest\x1a .risknet.v1.ListCountersResponse\x12P\n" +
-	"\vCopyCounter\x12\x1e.risknet.v1.CopyCounterRequest\x1a\x1f.risknet.v1.CopyCounterResponse0\x01B)Z'github.com/risknet/risknet/api/v1;apiv1b\x06proto3"
+	"\vCopyCounter\x12\x1e.risknet.v1.CopyCounterRequest\x1a\x1f.risknet.v1.CopyCounterResponse0\x01\x12E\n" +
+	"\bCopyLogs\x12\x1b.risknet.v1.CopyLogsRequest\x1a\x1c.risknet.v1.CopyLogsResponseB)Z'github.com/risknet/risknet/api/v1;apiv1b\x06proto3"
 
 var (
 	file_risknet_v1_siblings_proto_rawDescOnce sync.Once
@@ -642,37 +1160,56 @@ func file_risknet_v1_siblings_proto_rawDescGZIP() []byte {
 	return file_risknet_v1_siblings_proto_rawDescData
 }
 
-var file_risknet_v1_siblings_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
+var file_risknet_v1_siblings_proto_msgTypes = make([]protoimpl.MessageInfo, 20)
 var file_risknet_v1_siblings_proto_goTypes = []any{
-	(*ListCountersRequest)(nil),    // 0: risknet.v1.ListCountersRequest
-	(*ListCountersResponse)(nil),   // 1: risknet.v1.ListCountersResponse
-	(*SiblingCounter)(nil),         // 2: risknet.v1.SiblingCounter
-	(*CopyCounterRequest)(nil),     // 3: risknet.v1.CopyCounterRequest
-	(*CopyCounterResponse)(nil),    // 4: risknet.v1.CopyCounterResponse
-	(*AwaitCopyRequest)(nil),       // 5: risknet.v1.AwaitCopyRequest
-	(*AwaitCopyResponse)(nil),      // 6: risknet.v1.AwaitCopyResponse
-	(*CopyNowRequest)(nil),         // 7: risknet.v1.CopyNowRequest
-	(*CopyNowResponse)(nil),        // 8: risknet.v1.CopyNowResponse
-	(*FollowPaymentsRequest)(nil),  // 9: risknet.v1.FollowPaymentsRequest
-	(*FollowPaymentsResponse)(nil), // 10: risknet.v1.FollowPaymentsResponse
+	(*CopyLogsRequest)(nil),        // 0: risknet.v1.CopyLogsRequest
+	(*CopyLogsResponse)(nil),       // 1: risknet.v1.CopyLogsResponse
+	(*LogRequest)(nil),             // 2: risknet.v1.LogRequest
+	(*LogResponse)(nil),            // 3: risknet.v1.LogResponse
+	(*LogSegment)(nil),             // 4: risknet.v1.LogSegment
+	(*SegmentPart)(nil),            // 5: risknet.v1.SegmentPart
+	(*LostPeriod)(nil),             // 6: risknet.v1.LostPeriod
+	(*ListCountersRequest)(nil),    // 7: risknet.v1.ListCountersRequest
+	(*ListCountersResponse)(nil),   // 8: risknet.v1.ListCountersResponse
+	(*SiblingCounter)(nil),         // 9: risknet.v1.SiblingCounter
+	(*CopyCounterRequest)(nil),     // 10: risknet.v1.CopyCounterRequest
+	(*CopyCounterResponse)(nil),    // 11: risknet.v1.CopyCounterResponse
+	(*AwaitCopyRequest)(nil),       // 12: risknet.v1.AwaitCopyRequest
+	(*AwaitCopyResponse)(nil),      // 13: risknet.v1.AwaitCopyResponse
+	(*CopyNowRequest)(nil),         // 14: risknet.v1.CopyNowRequest
+	(*CopyNowResponse)(nil),        // 15: risknet.v1.CopyNowResponse
+	(*FollowPaymentsRequest)(nil),  // 16: risknet.v1.FollowPaymentsRequest
+	(*FollowPaymentsResponse)(nil), // 17: risknet.v1.FollowPaymentsResponse
+	nil,                            // 18: risknet.v1.CopyLogsRequest.LogsEntry
+	nil,                            // 19: risknet.v1.CopyLogsResponse.LogsEntry
 }
 var file_risknet_v1_siblings_proto_depIdxs = []int32{
-	2,  // 0: risknet.v1.ListCountersResponse.counters:type_name -> risknet.v1.SiblingCounter
-	5,  // 1: risknet.v1.Siblings.AwaitCopy:input_type -> risknet.v1.AwaitCopyRequest
-	7,  // 2: risknet.v1.Siblings.CopyNow:input_type -> risknet.v1.CopyNowRequest
-	9,  // 3: risknet.v1.Siblings.FollowPayments:input_type -> risknet.v1.FollowPaymentsRequest
-	0,  // 4: risknet.v1.Siblings.ListCounters:input_type -> risknet.v1.ListCountersRequest
-	3,  // 5: risknet.v1.Siblings.CopyCounter:input_type -> risknet.v1.CopyCounterRequest
-	6,  // 6: risknet.v1.Siblings.AwaitCopy:output_type -> risknet.v1.AwaitCopyResponse
-	8,  // 7: risknet.v1.Siblings.CopyNow:output_type -> risknet.v1.CopyNowResponse
-	10, // 8: risknet.v1.Siblings.FollowPayments:output_type -> risknet.v1.FollowPaymentsResponse
-	1,  // 9: risknet.v1.Siblings.ListCounters:output_type -> risknet.v1.ListCountersResponse
-	4,  // 10: risknet.v1.Siblings.CopyCounter:output_type -> risknet.v1.CopyCounterResponse
-	6,  // [6:11] is the sub-list for method output_type
-	1,  // [1:6] is the sub-list for method input_type
-	1,  // [1:1] is the sub-list for extension type_name
-	1,  // [1:1] is the sub-list for extension extendee
-	0,  // [0:1] is the sub-list for field type_name
+	18, // 0: risknet.v1.CopyLogsRequest.logs:type_name -> risknet.v1.CopyLogsRequest.LogsEntry
+	19, // 1: risknet.v1.CopyLogsResponse.logs:type_name -> risknet.v1.CopyLogsResponse.LogsEntry
+	5,  // 2: risknet.v1.LogRequest.wanted:type_name -> risknet.v1.SegmentPart
+	4,  // 3: risknet.v1.LogResponse.segments:type_name -> risknet.v1.LogSegment
+	5,  // 4: risknet.v1.LogResponse.parts:type_name -> risknet.v1.SegmentPart
+	6,  // 5: risknet.v1.LogResponse.lost:type_name -> risknet.v1.LostPeriod
+	9,  // 6: risknet.v1.ListCountersResponse.counters:type_name -> risknet.v1.SiblingCounter
+	2,  // 7: risknet.v1.CopyLogsRequest.LogsEntry.value:type_name -> risknet.v1.LogRequest
+	3,  // 8: risknet.v1.CopyLogsResponse.LogsEntry.value:type_name -> risknet.v1.LogResponse
+	12, // 9: risknet.v1.Siblings.AwaitCopy:input_type -> risknet.v1.AwaitCopyRequest
+	14, // 10: risknet.v1.Siblings.CopyNow:input_type -> risknet.v1.CopyNowRequest
+	16, // 11: risknet.v1.Siblings.FollowPayments:input_type -> risknet.v1.FollowPaymentsRequest
+	7,  // 12: risknet.v1.Siblings.ListCounters:input_type -> risknet.v1.ListCountersRequest
+	10, // 13: risknet.v1.Siblings.CopyCounter:input_type -> risknet.v1.CopyCounterRequest
+	0,  // 14: risknet.v1.Siblings.CopyLogs:input_type -> risknet.v1.CopyLogsRequest
+	13, // 15: risknet.v1.Siblings.AwaitCopy:output_type -> risknet.v1.AwaitCopyResponse
+	15, // 16: risknet.v1.Siblings.CopyNow:output_type -> risknet.v1.CopyNowResponse
+	17, // 17: risknet.v1.Siblings.FollowPayments:output_type -> risknet.v1.FollowPaymentsResponse
+	8,  // 18: risknet.v1.Siblings.ListCounters:output_type -> risknet.v1.ListCountersResponse
+	11, // 19: risknet.v1.Siblings.CopyCounter:output_type -> risknet.v1.CopyCounterResponse
+	1,  // 20: risknet.v1.Siblings.CopyLogs:output_type -> risknet.v1.CopyLogsResponse
+	15, // [15:21] is the sub-list for method output_type
+	9,  // [9:15] is the sub-list for method input_type
+	9,  // [9:9] is the sub-list for extension type_name
+	9,  // [9:9] is the sub-list for extension extendee
+	0,  // [0:9] is the sub-list for field type_name
 }
 
 func init() { file_risknet_v1_siblings_proto_init() }
@@ -686,7 +1223,7 @@ func file_risknet_v1_siblings_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_risknet_v1_siblings_proto_rawDesc), len(file_risknet_v1_siblings_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   11,
+			NumMessages:   20,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

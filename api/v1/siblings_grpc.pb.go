@@ -4,7 +4,7 @@
 // - protoc             (unknown)
 // source: risknet/v1/siblings.proto
 
-// Confirms that a second node of an institution has its own data, and passes payments to it.
+// Confirms that a second node of an institution has its own data, and passes payments and records to it.
 
 package apiv1
 
@@ -26,6 +26,7 @@ const (
 	Siblings_FollowPayments_FullMethodName = "/risknet.v1.Siblings/FollowPayments"
 	Siblings_ListCounters_FullMethodName   = "/risknet.v1.Siblings/ListCounters"
 	Siblings_CopyCounter_FullMethodName    = "/risknet.v1.Siblings/CopyCounter"
+	Siblings_CopyLogs_FullMethodName       = "/risknet.v1.Siblings/CopyLogs"
 )
 
 // SiblingsClient is the client API for Siblings service.
@@ -46,6 +47,8 @@ type SiblingsClient interface {
 	ListCounters(ctx context.Context, in *ListCountersRequest, opts ...grpc.CallOption) (*ListCountersResponse, error)
 	// CopyCounter sends a filled declared counter.
 	CopyCounter(ctx context.Context, in *CopyCounterRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[CopyCounterResponse], error)
+	// CopyLogs lists the files of the called node's decisions, outcomes and findings, and returns parts of them.
+	CopyLogs(ctx context.Context, in *CopyLogsRequest, opts ...grpc.CallOption) (*CopyLogsResponse, error)
 }
 
 type siblingsClient struct {
@@ -124,6 +127,16 @@ func (c *siblingsClient) CopyCounter(ctx context.Context, in *CopyCounterRequest
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type Siblings_CopyCounterClient = grpc.ServerStreamingClient[CopyCounterResponse]
 
+func (c *siblingsClient) CopyLogs(ctx context.Context, in *CopyLogsRequest, opts ...grpc.CallOption) (*CopyLogsResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(CopyLogsResponse)
+	err := c.cc.Invoke(ctx, Siblings_CopyLogs_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // SiblingsServer is the server API for Siblings service.
 // All implementations must embed UnimplementedSiblingsServer
 // for forward compatibility.
@@ -142,6 +155,8 @@ type SiblingsServer interface {
 	ListCounters(context.Context, *ListCountersRequest) (*ListCountersResponse, error)
 	// CopyCounter sends a filled declared counter.
 	CopyCounter(*CopyCounterRequest, grpc.ServerStreamingServer[CopyCounterResponse]) error
+	// CopyLogs lists the files of the called node's decisions, outcomes and findings, and returns parts of them.
+	CopyLogs(context.Context, *CopyLogsRequest) (*CopyLogsResponse, error)
 	mustEmbedUnimplementedSiblingsServer()
 }
 
@@ -166,6 +181,9 @@ func (UnimplementedSiblingsServer) ListCounters(context.Context, *ListCountersRe
 }
 func (UnimplementedSiblingsServer) CopyCounter(*CopyCounterRequest, grpc.ServerStreamingServer[CopyCounterResponse]) error {
 	return status.Error(codes.Unimplemented, "method CopyCounter not implemented")
+}
+func (UnimplementedSiblingsServer) CopyLogs(context.Context, *CopyLogsRequest) (*CopyLogsResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method CopyLogs not implemented")
 }
 func (UnimplementedSiblingsServer) mustEmbedUnimplementedSiblingsServer() {}
 func (UnimplementedSiblingsServer) testEmbeddedByValue()                  {}
@@ -264,6 +282,24 @@ func _Siblings_CopyCounter_Handler(srv interface{}, stream grpc.ServerStream) er
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type Siblings_CopyCounterServer = grpc.ServerStreamingServer[CopyCounterResponse]
 
+func _Siblings_CopyLogs_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(CopyLogsRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(SiblingsServer).CopyLogs(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Siblings_CopyLogs_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(SiblingsServer).CopyLogs(ctx, req.(*CopyLogsRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // Siblings_ServiceDesc is the grpc.ServiceDesc for Siblings service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -282,6 +318,10 @@ var Siblings_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "ListCounters",
 			Handler:    _Siblings_ListCounters_Handler,
+		},
+		{
+			MethodName: "CopyLogs",
+			Handler:    _Siblings_CopyLogs_Handler,
 		},
 	},
 	Streams: []grpc.StreamDesc{

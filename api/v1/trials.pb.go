@@ -35,7 +35,7 @@ type TryRulesRequest struct {
 	Seconds uint32 `protobuf:"varint,4,opt,name=seconds,proto3" json:"seconds,omitempty"`
 	// At most so many examples; a node gives up to 100.
 	Examples uint32 `protobuf:"varint,5,opt,name=examples,proto3" json:"examples,omitempty"`
-	// Look only at the node that is asked. Nodes ask each other so.
+	// Has no effect: each node has the records of all.
 	ThisNode bool `protobuf:"varint,6,opt,name=this_node,json=thisNode,proto3" json:"this_node,omitempty"`
 	// For nodes, which ask each other on behalf of a caller. Others leave it out.
 	Institution string `protobuf:"bytes,7,opt,name=institution,proto3" json:"institution,omitempty"`
@@ -1682,7 +1682,7 @@ type CountRefusalsRequest struct {
 	// Count only refusals like this answer: the same rule with the same condition decided, or a listing with the
 	// same code. Without an id, count for each rule of the set in force and for each code.
 	DecisionId string `protobuf:"bytes,1,opt,name=decision_id,json=decisionId,proto3" json:"decision_id,omitempty"`
-	// Count only at the node that gets the request. Nodes send it to each other.
+	// Has no effect: each node has the records of all.
 	ThisNode bool `protobuf:"varint,2,opt,name=this_node,json=thisNode,proto3" json:"this_node,omitempty"`
 	// For nodes; see TryRulesRequest.
 	Institution   string `protobuf:"bytes,3,opt,name=institution,proto3" json:"institution,omitempty"`

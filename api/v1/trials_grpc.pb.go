@@ -60,11 +60,8 @@ type TrialsClient interface {
 	// day. These requests are not signed. Instead, each contains the hub's last signed query, whose
 	// signature shows that the hub sent it.
 	AnswerHubDaily(ctx context.Context, in *HubQuestion, opts ...grpc.CallOption) (*RefusalsResult, error)
-	// SurveyHistory is used between an institution's nodes before a trial rebuilds velocity counters. It
-	// reports how many checks the node has stored, and which are missing.
+	// SurveyHistory and ReadHistory are not implemented. Nodes up to v0.10.0 call them on each other.
 	SurveyHistory(ctx context.Context, in *SurveyHistoryRequest, opts ...grpc.CallOption) (*HistorySurvey, error)
-	// ReadHistory is used between an institution's nodes. It returns stored checks and outcomes, oldest
-	// first.
 	ReadHistory(ctx context.Context, in *ReadHistoryRequest, opts ...grpc.CallOption) (*HistoryPage, error)
 }
 
@@ -194,11 +191,8 @@ type TrialsServer interface {
 	// day. These requests are not signed. Instead, each contains the hub's last signed query, whose
 	// signature shows that the hub sent it.
 	AnswerHubDaily(context.Context, *HubQuestion) (*RefusalsResult, error)
-	// SurveyHistory is used between an institution's nodes before a trial rebuilds velocity counters. It
-	// reports how many checks the node has stored, and which are missing.
+	// SurveyHistory and ReadHistory are not implemented. Nodes up to v0.10.0 call them on each other.
 	SurveyHistory(context.Context, *SurveyHistoryRequest) (*HistorySurvey, error)
-	// ReadHistory is used between an institution's nodes. It returns stored checks and outcomes, oldest
-	// first.
 	ReadHistory(context.Context, *ReadHistoryRequest) (*HistoryPage, error)
 	mustEmbedUnimplementedTrialsServer()
 }

@@ -64,7 +64,6 @@ var englishThatIsData = map[string][]string{
 		"reporter: is missing in node.yaml",
 		"token_keys: the key of epoch",
 	},
-	"node/history/answers/outcomes.go":  {" cannot be reached"}, // the Java library looks for it
 	"node/history/answers/service.go":   {"this node keeps no decisions; set decisions.keep and decisions.bytes in node.yaml"},
 	"node/history/trials/anonymizer.go": {`"a node"`},
 	"node/serving/answer.go":            {"scopes_version: "},

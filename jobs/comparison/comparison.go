@@ -63,7 +63,8 @@ type Gaps struct {
 	Unreachable []string `json:"unreachable"` // nodes that failed to answer for at least one page
 	LeftOut     uint64   `json:"left_out"`    // answers that a node could not store
 	// CompleteFromMs is zero unless answers of the period were deleted. All later answers are still stored.
-	CompleteFromMs int64 `json:"-"`
+	CompleteFromMs int64                   `json:"-"`
+	Missing        []*apiv1.MissingHistory `json:"-"`
 }
 
 // Run reads all answers of the period from all nodes of the institution. It keeps a small record of each
@@ -100,6 +101,7 @@ func (g *Gaps) addPage(page *apiv1.ListDecisionsResponse, fromMs int64) {
 			g.Unreachable = append(g.Unreachable, name)
 		}
 	}
+	g.Missing = page.Missing
 	g.LeftOut = max(g.LeftOut, page.LeftOut) // each page counts the whole period
 	if page.KeptFromMs > fromMs {
 		g.CompleteFromMs = max(g.CompleteFromMs, page.KeptFromMs)
@@ -108,5 +110,6 @@ func (g *Gaps) addPage(page *apiv1.ListDecisionsResponse, fromMs int64) {
 
 // IsIncomplete reports whether answers of the period are missing.
 func (g *Gaps) IsIncomplete() bool {
-	return len(g.Unreachable) > 0 || g.LeftOut > 0 || g.CompleteFromMs != 0
+	isLost := func(m *apiv1.MissingHistory) bool { return m.SilentNode == "" }
+	return len(g.Unreachable) > 0 || g.LeftOut > 0 || g.CompleteFromMs != 0 || slices.ContainsFunc(g.Missing, isLost)
 }

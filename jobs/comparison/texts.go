@@ -3,6 +3,7 @@ package comparison
 import (
 	"strings"
 
+	"github.com/risknet/risknet/api/stored"
 	"github.com/risknet/risknet/internal/i18n"
 )
 
@@ -20,6 +21,9 @@ func (r *Result) Warnings(formatTime func(int64) string) (texts []i18n.Text) {
 	if len(r.Unreachable) > 0 {
 		texts = append(texts, i18n.Textf("Some or all decisions from %s are missing. Compare again when all your nodes are reachable.",
 			strings.Join(r.Unreachable, ", ")))
+	}
+	for _, m := range r.Missing {
+		texts = append(texts, i18n.Textf("Note: %s.", stored.DescribeMissing(m, formatTime)))
 	}
 	if r.CompleteFromMs != 0 {
 		texts = append(texts, i18n.Textf("Decisions from before %s were deleted. Nodes often delete allow decisions first, so the stop rates may be too high. Start the period after that time.",

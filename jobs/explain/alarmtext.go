@@ -30,6 +30,8 @@ var AlarmKinds = []string{
 	"{alarm}has stopped too many good payments here",
 	"{alarm}the memory for payments will run out",
 	"{alarm}started without velocity counters",
+	"{alarm}the copy of the history of",
+	"{alarm}the older history of your other nodes does not fit",
 	"{alarm}a declared counter does not fit",
 	"{alarm}the memory for payments is full",
 	"{alarm}the disk of this node is nearly full",

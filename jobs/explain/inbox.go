@@ -45,6 +45,8 @@ func Entry(e *apiv1.InboxEntry) (texts []Text) {
 		return explainEnding(e)
 	case e.OwnRules != "":
 		return explainOwnRules(e)
+	case e.What == "outcomes_unmatched":
+		return explainUnmatchedOutcomes(e)
 	case e.What == "rules_altered":
 		return explainAlteredRules(e)
 	case e.TokenKey != nil:
@@ -138,4 +140,12 @@ func UndoCommandOf(e *apiv1.InboxEntry) string {
 		command += " --reporter " + e.Reporter
 	}
 	return command
+}
+
+func explainUnmatchedOutcomes(e *apiv1.InboxEntry) []Text {
+	texts := []Text{i18n.Textf("outcomes that were accepted while one of your nodes was down, and then fit no payment: %s; the node's log has the reasons", i18n.Number(int(e.Count)))}
+	if e.TransactionId != "" {
+		texts = append(texts, i18n.Textf("the newest is about %s; correct it, and send it again", e.TransactionId))
+	}
+	return texts
 }

@@ -82,6 +82,12 @@ var entryKinds = []entryKind{
 		button:   viewButton, defaultDeadline: oneMinute, showsEntriesSeparately: true,
 	},
 	{
+		name: "outcomes_unmatched", topic: otherTopic,
+		singular: web.Phrase("Outcomes fit no payment"),
+		plural:   web.Phrase("Outcomes fit no payment"),
+		button:   viewButton, defaultDeadline: threeHours, showsEntriesSeparately: true,
+	},
+	{
 		name: "data_lost", topic: otherTopic,
 		singular: web.Phrase("A node is missing your own data"),
 		plural:   web.Phrase("Your nodes were missing your own data %d times"),

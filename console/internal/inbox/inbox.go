@@ -284,6 +284,8 @@ func entryURL(e *apiv1.InboxEntry) string {
 		return "rules"
 	case e.What == "products_asked", e.Product != "":
 		return "permits"
+	case e.What == "outcomes_unmatched":
+		return "decisions"
 	case e.What == "complaints_passed":
 		return "complaints"
 	}

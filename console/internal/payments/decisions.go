@@ -196,6 +196,9 @@ func explainMissingDecisions(pc *web.Page, request *apiv1.ListDecisionsRequest, 
 	if names := results.lastResponse.Unreachable; len(names) > 0 {
 		gaps = append(gaps, pc.Translate("%s is unreachable, so its decisions are not shown.", strings.Join(names, ", ")))
 	}
+	for _, m := range results.lastResponse.Missing {
+		gaps = append(gaps, pc.Translate("Note: %s.", stored.DescribeMissing(m, web.FormatTime)))
+	}
 	if isPerPayment(pc) && results.next != "" && len(results.rows) > 0 {
 		gaps = append(gaps, pc.Translate("There are more payments. Only the latest %s checks were read, going back to %s.",
 			explain.FormatNumber(web.MaxCSVRows), web.FormatTime(results.rows[len(results.rows)-1].AtMS)))

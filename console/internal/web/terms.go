@@ -181,6 +181,7 @@ var inboxWordsInChinese = map[string]string{
 	"rules_braked":                "新规则已退回上一版",
 	"own_rules_braked":            "自有规则已退回上一版",
 	"rules_altered":               "规则的含义与所写不符",
+	"outcomes_unmatched":          "交易结果找不到对应交易",
 	"own_rules_lost":              "自有规则集已被覆盖",
 	"token_key_new":               "令牌密钥已更换",
 	"token_key_closed":            "自有名单或例外已随旧密钥失效",

@@ -46,6 +46,8 @@ const (
 	PaymentsForgotten   Kind = "payments_forgotten"
 	DiskFull            Kind = "disk_full"
 	RecordsCapped       Kind = "records_capped"
+	HistoryBehind       Kind = "history_behind"
+	HistoryTooLarge     Kind = "history_too_large"
 	Descriptors         Kind = "descriptors"
 	DataGone            Kind = "data_gone"
 	Clock               Kind = "clock"

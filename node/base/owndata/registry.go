@@ -39,6 +39,8 @@ type Kind struct {
 	// Copy is the step that copies the kind from a sibling, which is another node of the institution.
 	// It is nil if the kind is not copied. Kinds that travel in one call share one step.
 	Copy *CopyStep
+	// IsRestoredClosed makes a copied kind be restored like one that is not; see Restore.
+	IsRestoredClosed bool
 	// IsAuxiliary marks bookkeeping that a backup needs, but that is not shown to people.
 	IsAuxiliary bool
 	// Save describes the kind's present records for a backup.

@@ -90,6 +90,7 @@ func Messages(name string, produce func(add func(Message) error) error) Stream {
 type Restored struct {
 	// Dir has one file for each stream that is not empty. The kind may move or change the files.
 	Dir      string
+	Node     string // the name of the node that made the backup
 	MadeAtMs int64
 
 	// HasAllContacts is true once every sibling has answered. Before that, KnownUntilMs may still rise.

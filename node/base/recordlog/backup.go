@@ -1,14 +1,14 @@
 package recordlog
 
 import (
+	"bytes"
 	"errors"
-	"fmt"
-	"hash/maphash"
+	"io"
 	"io/fs"
-	"math"
 	"os"
 	"path/filepath"
-	"slices"
+	"strconv"
+	"strings"
 
 	"github.com/risknet/risknet/internal/sys/durable"
 )
@@ -20,53 +20,45 @@ type SegmentFile struct {
 	Records int64
 }
 
-// SegmentFiles returns the files that hold all unexpired records so far, oldest first.
+// SegmentFiles returns the files that hold all unexpired records so far, and the names of their origins.
 func (l *Log) SegmentFiles() (files []SegmentFile, err error) {
 	if err := l.Flush(); errors.Is(err, os.ErrClosed) {
 		return nil, err // other errors have already been logged
 	}
 	cutoff := l.removalCutoff()
-	for _, s := range l.allSegments() {
-		if s.records > 0 && s.newest >= cutoff {
-			files = append(files, SegmentFile{l.path(s.number, recordsSuffix), s.size, int64(s.records)})
+	for _, lane := range l.allLanes() {
+		if s := lane[0]; s.isCopy {
+			files = append(files, SegmentFile{Path: l.namePath(s.origin), Bytes: int64(len(s.origin))})
+		}
+		for _, s := range lane {
+			if s.records > 0 && s.newest >= cutoff {
+				files = append(files, SegmentFile{l.pathOf(s, recordsSuffix), s.size, int64(s.records)})
+			}
 		}
 	}
 	return files, nil
 }
 
-// Restore merges the segment files in the directory saved into the closed log in dir, and consumes them.
-// The backup has all records until savedAt, in Unix milliseconds. A record that both have is kept once. If Restore is
-// interrupted, call it again.
+// Restore adds the files in the directory saved to the closed log in dir, and consumes them. They are a backup of the
+// node origin, with all its records until savedAt, in Unix milliseconds. If Restore is interrupted, call it again.
 //
-// The saved segments become the log, and the log's other records are appended. So the usual restore, into a
-// log that is nearly empty, copies next to nothing.
-func Restore(saved, dir string, savedAt int64, o Options) error {
-	merged, old := dir+".restored", dir+".old"
+// The segments become copies, like those from a [Source], so a segment that the log already has is kept once.
+func Restore(saved, dir, origin string, savedAt int64, o Options) error {
+	staged := dir + ".restored"
 	if err := os.MkdirAll(filepath.Dir(dir), 0o700); err != nil {
 		return err
 	}
 	if isPresent(saved) {
-		if err := moveDir(saved, merged); err != nil {
+		if err := moveDir(saved, staged); err != nil {
 			return err
 		}
 	}
-	if !isPresent(merged) {
-		return os.RemoveAll(old)
-	}
-	// Without dir, a crash came after the merge.
-	if isPresent(dir) || !isPresent(filepath.Join(merged, historyFile)) {
-		if err := mergeInto(merged, dir, savedAt, o); err != nil {
-			return err
-		}
-		// If we crash here, the next call finds that no record is missing.
-		if err := errors.Join(os.RemoveAll(old), os.Rename(dir, old)); err != nil {
+	if isPresent(staged) {
+		if err := addStaged(staged, dir, origin, savedAt, o); err != nil {
 			return err
 		}
 	}
-	if err := os.Rename(merged, dir); err != nil {
-		return err
-	}
-	return errors.Join(durable.SyncDir(filepath.Dir(dir)), os.RemoveAll(old))
+	return errors.Join(os.RemoveAll(staged), os.RemoveAll(dir+".old")) // an interrupted restore of v0.10.0 has left the latter
 }
 
 // isPresent also returns true if it cannot tell, so that the next step reports the error.
@@ -104,132 +96,83 @@ func syncFiles(dir string) error {
 	return errors.Join(err, durable.SyncDir(dir))
 }
 
-// mergeInto gives the saved log in one directory the history of the log in another, and the records that only that
-// log has.
-func mergeInto(toDir, fromDir string, savedAt int64, o Options) (err error) {
+func addStaged(staged, dir, origin string, savedAt int64, o Options) (err error) {
 	// Nothing may be dropped here. The limits apply again when the log is opened for use.
-	o.CheckDiskSpace, o.ExtraBytes = nil, func() int64 { return math.MaxInt64 / 2 }
-	o.FreeBytes = nil
-	from, err := openFiles(fromDir, o)
+	o.CheckDiskSpace, o.FreeBytes, o.MaxBytes = nil, nil, 0
+	l, err := openFiles(dir, o)
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, from.closeFiles()) }()
-	if from.loadErr != nil { // the merged log would replace the unread records
-		return durable.WithReadAdvice(from.loadErr)
+	defer func() { err = errors.Join(err, l.closeFiles()) }()
+	if l.loadErr != nil { // the unread records would be added a second time
+		return durable.WithReadAdvice(l.loadErr)
 	}
-	from.maintain()
-	if from.StatsSince(math.MinInt64).Records > 0 {
-		if err := appendMissing(toDir, from); err != nil {
+	if err := l.addBackup(staged, savedAt); err != nil {
+		return err
+	}
+	files, err := os.ReadDir(staged)
+	for _, file := range files {
+		s := parseCopyName(staged, file.Name())
+		if s == nil {
+			number, parseErr := strconv.ParseUint(strings.TrimSuffix(file.Name(), recordsSuffix), 10, 32)
+			if parseErr != nil {
+				continue
+			}
+			s = &segment{origin: origin, number: uint32(number), isCopy: true}
+		}
+		if err := l.addSaved(filepath.Join(staged, file.Name()), s); err != nil {
 			return err
 		}
 	}
-	merged, err := from.historyAfterRestore(toDir, savedAt)
-	if err != nil {
-		return err
-	}
-	return merged.save(toDir)
+	return errors.Join(err, l.Flush(), l.syncWritten(savedAt), l.syncCopies())
 }
 
-// appendMissing appends to the log in a directory the records that only another log has.
-func appendMissing(toDir string, from *Log) (err error) {
-	to, err := openFiles(toDir, from.opts)
+// addSaved moves a segment's file into the log, unless the log has all of it.
+func (l *Log) addSaved(path string, s *segment) error {
+	file, err := os.Open(path)
 	if err != nil {
-		return err
+		return durable.WithReadAdvice(err)
 	}
-	defer func() { err = errors.Join(err, to.Flush(), to.closeFiles(), syncFiles(toDir)) }()
-	to.maintain()
-
-	oldest := int64(math.MaxInt64)
-	for _, s := range from.allSegments() {
-		if s.records > 0 {
-			oldest = min(oldest, s.oldest)
-		}
+	defer file.Close()
+	s.id = readSegmentID(file, s.number)
+	present := l.byID[s.id]
+	if s.id == l.openID {
+		present = l.openSegment()
 	}
-	seed := maphash.MakeSeed()
-	hashOf := func(rec record) uint64 {
-		return maphash.Bytes(seed, rec.data) ^ maphash.Comparable(seed, rec.timeMillis)
-	}
-	var present []uint64
-	if err := to.eachRecord(oldest, func(rec record) error {
-		present = append(present, hashOf(rec))
-		return nil
-	}); err != nil {
-		return err
-	}
-	slices.Sort(present)
-	writer := &restoreWriter{log: to, segmentStart: math.MinInt64}
-	return from.eachRecord(oldest, func(rec record) error {
-		if _, isPresent := slices.BinarySearch(present, hashOf(rec)); isPresent {
-			return nil
-		}
-		return writer.append(rec)
-	})
-}
-
-// eachRecord calls visit with the records from a time on, in the order in which they were appended.
-func (l *Log) eachRecord(fromMillis int64, visit func(record) error) error {
-	for _, s := range l.allSegments() {
-		if s.records == 0 || s.newest < fromMillis {
-			continue
-		}
-		if err := l.eachRecordOf(s, fromMillis, visit); err != nil {
+	if s.id == 0 || present == nil {
+		l.unsynced[l.pathOf(s, recordsSuffix)] = true
+		if err := l.noteOrigin(s.origin); err != nil {
 			return err
 		}
+		return os.Rename(path, l.pathOf(s, recordsSuffix))
 	}
-	return nil
+	saved, savedErr := io.ReadAll(file)
+	kept, err := os.ReadFile(l.pathOf(present, recordsSuffix))
+	switch err = errors.Join(err, savedErr); {
+	case err != nil:
+		return durable.WithReadAdvice(err)
+	case bytes.HasPrefix(saved, kept) && len(saved) > len(kept):
+		l.unsynced[l.pathOf(present, recordsSuffix)] = true
+		if present.id == l.openID {
+			l.sealInherited()
+		}
+		return os.Rename(path, l.pathOf(present, recordsSuffix))
+	}
+	return l.appendDiffering(saved, kept, s.number)
 }
 
-func (l *Log) eachRecordOf(s *segment, fromMillis int64, visit func(record) error) error {
-	r, err := l.openReader(s)
-	if err != nil {
-		return err
-	}
-	defer r.file.Close()
-	r.readAhead = 1 << 20
+// appendDiffering appends the records of a saved segment that the log's segment with the same id lacks. They were
+// damaged, or a release up to v0.10.0 has written others in their place.
+func (l *Log) appendDiffering(saved, kept []byte, number uint32) error {
+	r := &reader{from: bytes.NewReader(saved), number: number, size: int64(len(saved)), readAhead: 1 << 20}
 	for rec, ok := r.next(segmentHeaderBytes); ok; rec, ok = r.next(rec.end) {
-		if rec.timeMillis < fromMillis {
+		if rec.end <= int64(len(kept)) && bytes.Equal(saved[rec.start:rec.end], kept[rec.start:rec.end]) {
 			continue
 		}
-		if err := visit(rec); err != nil {
-			return err
-		}
-	}
-	if r.err != nil {
-		return durable.WithReadAdvice(r.err)
-	}
-	return nil
-}
-
-// restoreWriter appends old records. It starts new segments by the records' times instead of by the clock,
-// so that each record leaves the disk as early as it would have.
-type restoreWriter struct {
-	log          *Log
-	segmentStart int64 // time of the first record that was appended to the open segment
-	queuedBytes  int
-}
-
-func (w *restoreWriter) append(rec record) error {
-	l := w.log
-	span := l.segmentSpan().Milliseconds()
-	startsSegment := span > 0 && rec.timeMillis > w.segmentStart+span
-	if startsSegment || w.queuedBytes >= chunkBytes {
+		l.Append(rec.timeMillis, rec.keys, rec.data) // the queue is empty
 		if err := l.Flush(); err != nil {
 			return err
 		}
-		w.queuedBytes = 0
-	}
-	if startsSegment {
-		w.segmentStart = rec.timeMillis
-		l.writeMu.Lock()
-		if l.index.records > 0 {
-			l.seal()
-		}
-		l.writeMu.Unlock()
-	}
-	w.queuedBytes += headerBytes + len(rec.data)
-	if !l.Append(rec.timeMillis, rec.keys, rec.data) {
-		return fmt.Errorf("a record of %d bytes does not fit into the queue of %s", len(rec.data), l.dir)
 	}
 	return nil
 }

@@ -30,7 +30,7 @@ func TestRestoreKeepsEachRecordOnceAndNothingExpired(t *testing.T) {
 			l.Append(now.UnixMilli(), [2]uint64{1}, []byte(text))
 			require(l.Flush())
 		}
-		require(errors.Join(l.Scan(t.Context(), 0, math.MaxInt64, 0, func(_ Position, _ int64, data []byte) bool {
+		require(errors.Join(l.Scan(t.Context(), 0, math.MaxInt64, func(_ string, _ int64, data []byte) bool {
 			all = slices.Insert(all, 0, string(data))
 			return true
 		}), l.Close()))

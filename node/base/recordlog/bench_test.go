@@ -78,7 +78,7 @@ func BenchmarkFind(b *testing.B) {
 		b.Run(name, func(b *testing.B) {
 			for i := range int64(b.N) {
 				found := 0
-				err := l.Find(b.Context(), key(i), func(Position, int64, []byte) bool { found++; return true })
+				err := l.Find(b.Context(), key(i), func(string, int64, []byte) bool { found++; return true })
 				if err != nil || found > 1 || found == 0 && name == "present" {
 					b.Fatalf("found %d records, error %v", found, err)
 				}
@@ -93,7 +93,7 @@ func BenchmarkScan(b *testing.B) {
 		b.Run(name, func(b *testing.B) {
 			for range b.N {
 				found := 0
-				err := l.Scan(b.Context(), 0, records+1, 0, func(Position, int64, []byte) bool { found++; return found < maxRecords })
+				err := l.Scan(b.Context(), 0, records+1, func(string, int64, []byte) bool { found++; return found < maxRecords })
 				if err != nil || found != maxRecords {
 					b.Fatalf("found %d records, error %v", found, err)
 				}

@@ -8,7 +8,7 @@ import (
 // Finder looks up many keys, one after the other, at a fraction of the cost of [Log.Find]. It keeps its
 // files open, and sees only the records appended before it was made. It is not safe for concurrent use.
 type Finder struct {
-	segments []searchedSegment // in the order in which they were written
+	segments []searchedSegment // as Log.Segments returns them
 }
 
 // searchedSegment is a segment with the files that a Finder has opened so far.

@@ -4,13 +4,14 @@ import (
 	"cmp"
 	"errors"
 	"io/fs"
+	"math"
 	"slices"
 )
 
 // Cursor is the place of a reader who follows a log. The zero value is before the oldest record. The log knows
 // nothing of its readers, so none of them can delay a write or a removal.
 type Cursor struct {
-	Run  uint64
+	Run  uint64   // in a copy, the id of the segment
 	Next Position // of the first unread record
 	// Time is that of the last record that was read. At the end of the log, it is that of the last sync.
 	Time int64
@@ -25,34 +26,67 @@ type Page struct {
 	HasMore bool
 }
 
-// Follow visits about maxBytes of the synced records after a cursor, in the order in which they were appended.
-// Like other reads, it gives no expired record. After a restore, it may give records again.
-func (l *Log) Follow(c Cursor, maxBytes int, visit Visit) (Page, error) {
-	f := &follower{log: l, Page: Page{Cursor: c}, synced: l.lastSync(), bytesLeft: maxBytes, visit: visit}
-	if f.synced.end == 0 {
-		return f.Page, nil
+// Follow visits about maxBytes of one node's records after a cursor, in the order in which they were appended. Of the
+// log's own records, it gives only the synced ones. Like other reads, it gives no expired record. After a restore, it
+// may give records again. A cursor is valid in the origin's log and in all its copies.
+func (l *Log) Follow(origin string, c Cursor, maxBytes int, visit Visit) (Page, error) {
+	f := &follower{log: l, Page: Page{Cursor: c}, synced: l.lastSync(), cutoff: l.retentionCutoff(), bytesLeft: maxBytes, visit: visit}
+	f.history, _ = l.currentHistory()
+	l.mu.Lock()
+	copies, isAwaited := l.laneOf(origin), l.awaits(origin)
+	l.mu.Unlock()
+	var err error
+	switch {
+	case origin == l.opts.Node:
+		err = f.followOwn(copies, isAwaited)
+	case !isAwaited || len(copies) > 0 && c.Time >= copies[0].oldest:
+		err = f.readCopies(f.placeIn(copies))
 	}
-	f.cutoff = l.retentionCutoff()
-	f.place()
-	for _, s := range l.allSegments() {
-		if err := f.readSegment(s); err != nil {
-			return Page{}, err
+	return f.Page, err
+}
+
+// followOwn reads the copies of this node's earlier segments, and then the log's own.
+func (f *follower) followOwn(earlier []*segment, isAwaited bool) error {
+	if f.synced.end == 0 {
+		return nil
+	}
+	c := &f.Cursor
+	if c.Lacking != 0 && !isAwaited && f.history.recordedSince(c.Lacking, f.synced.at) == c.Lacking {
+		*c = Cursor{Run: math.MaxUint64, Time: c.Lacking}
+	}
+	if !f.resume() {
+		if isAwaited {
+			return nil
 		}
-		if f.bytesLeft <= 0 || f.Cursor.Next >= f.synced.end {
+		from, unread := c.Time, f.placeIn(earlier)
+		err := f.readCopies(unread)
+		f.addPassedGaps(from)
+		if err != nil || f.HasMore {
+			return err
+		}
+		f.place(len(unread) > 0)
+	}
+	c.Run = f.history.current().ID
+	for _, s := range f.log.allSegments() {
+		if err := f.readSegment(s); err != nil {
+			return err
+		}
+		if f.bytesLeft <= 0 || c.Next >= f.synced.end {
 			break
 		}
 	}
-	f.HasMore = f.Cursor.Next < f.synced.end
+	f.HasMore = c.Next < f.synced.end
 	if !f.HasMore {
 		f.advanceTime(f.synced.at)
 	}
-	return f.Page, nil
+	return nil
 }
 
 // follower reads one page.
 type follower struct {
 	Page
 	log       *Log
+	history   history
 	synced    syncPoint
 	cutoff    int64
 	bytesLeft int
@@ -60,36 +94,92 @@ type follower struct {
 	skipping  Cause // why the records since Cursor.Time were skipped, or ""
 }
 
-// place makes the cursor valid for this run, and adds the gaps of the history that its reader has not seen.
-func (f *follower) place() {
-	c, runs := &f.Cursor, f.log.history.Runs
-	switch later, isKnown := f.log.history.runsAfter(*c); {
-	case c.Run == 0:
-		c.Next = f.seek(f.cutoff)
-		f.addGapsOf(runs, f.log.CompleteSince())
-	case isKnown && c.Next <= f.log.end():
-		f.addGapsOf(later, c.Time-marginMillis)
-	default:
-		f.placeByTime()
+// resume reports whether the cursor's position is one in the log's own segments. If so, it adds the gaps of the history
+// that its reader has not seen.
+func (f *follower) resume() bool {
+	c := &f.Cursor
+	if c.Run == 0 {
+		return false
 	}
-	c.Run = runs[len(runs)-1].ID
+	if later, isKnown := f.history.runsAfter(*c); isKnown && c.Next <= f.log.end() {
+		f.addGapsOf(later, c.Time-marginMillis)
+		return true
+	}
+	if slices.ContainsFunc(f.log.allSegments(), func(s *segment) bool { return s.id == c.Run }) { // it comes from a copy
+		f.addGapsOf(f.history.Runs, c.Time)
+		return true
+	}
+	return false
 }
 
-// placeByTime places a cursor whose position has lost its meaning.
-func (f *follower) placeByTime() {
-	c, h, now := &f.Cursor, f.log.history, f.synced.at
-	if c.Lacking != 0 && h.recordedSince(c.Lacking, now) == c.Lacking {
-		c.Time, c.Lacking = c.Lacking, 0
+// place puts a new cursor, or one whose position has lost its meaning, into the log's own segments.
+func (f *follower) place(isAfterCopies bool) {
+	c, h, from := &f.Cursor, f.history, f.cutoff
+	if c.Run == 0 {
+		f.addGapsOf(h.Runs, f.log.CompleteSince())
+	} else {
+		if since := h.recordedSince(c.Time, f.synced.at); since > c.Time {
+			f.addGap(Gap{c.Time, since, SetBack})
+			c.Lacking = cmp.Or(c.Lacking, c.Time)
+		}
+		f.addGapsOf(h.Runs, c.Time)
+		if !isAfterCopies {
+			from = max(from, c.Time-marginMillis)
+		}
 	}
-	if since := h.recordedSince(c.Time, now); since > c.Time {
-		f.addGap(Gap{c.Time, since, SetBack})
-		c.Lacking = cmp.Or(c.Lacking, c.Time)
+	own := f.log.allSegments()
+	c.Next = f.synced.end
+	if i := firstSince(own, from); i < len(own) {
+		c.Next = min(c.Next, f.seek(own[i], from))
 	}
-	if since := f.log.CompleteSince(); since > c.Time {
+}
+
+// placeIn puts the cursor into a lane of copies, and returns the segments from there on.
+func (f *follower) placeIn(lane []*segment) []*segment {
+	c := &f.Cursor
+	if i := slices.IndexFunc(lane, func(s *segment) bool { return s.id == c.Run }); i >= 0 {
+		return lane[i:]
+	}
+	// The cursor is the origin's. Segment numbers start again with each new disk, so the time must fit too.
+	from := max(c.Time-marginMillis, f.cutoff)
+	first := firstSince(lane, from)
+	for i := len(lane) - 1; i >= max(0, first-1); i-- {
+		s := lane[i]
+		if c.Next == newPosition(s.number+1, segmentHeaderBytes) && s.oldest <= c.Time {
+			c.Next = newPosition(s.number, s.size)
+		}
+		if c.Next.segment() == s.number && s.oldest <= c.Time {
+			c.Run = s.id
+			return lane[i:]
+		}
+	}
+	if since := f.log.CompleteSince(); c.Run != 0 && since > c.Time {
 		f.addGap(Gap{c.Time, since, Deleted})
 	}
-	f.addGapsOf(h.Runs, c.Time)
-	c.Next = f.seek(max(c.Time-marginMillis, f.cutoff))
+	if first < len(lane) {
+		c.Run, c.Next = lane[first].id, f.seek(lane[first], from)
+	}
+	return lane[first:]
+}
+
+// readCopies visits the records from the cursor's place in the first segment on.
+func (f *follower) readCopies(unread []*segment) error {
+	c := &f.Cursor
+	for i, s := range unread {
+		if i > 0 {
+			if s.number > c.Next.segment()+1 {
+				f.skipping = cmp.Or(f.skipping, Deleted)
+			}
+			c.Run, c.Next = s.id, newPosition(s.number, segmentHeaderBytes)
+		}
+		if err := f.readRecords(s, newPosition(s.number, s.size)); err != nil {
+			return err
+		}
+		if f.HasMore = f.bytesLeft <= 0; f.HasMore {
+			break
+		}
+	}
+	return nil
 }
 
 // addGapsOf adds the parts of the runs' gaps that lie after a time.
@@ -103,24 +193,36 @@ func (f *follower) addGapsOf(runs []run, from int64) {
 	}
 }
 
+// addPassedGaps adds the gaps of the history that end between a time and the cursor.
+func (f *follower) addPassedGaps(from int64) {
+	for _, gap := range f.log.Gaps() {
+		if from <= gap.To && gap.To < f.Cursor.Time {
+			f.addGap(gap)
+		}
+	}
+}
+
 func (f *follower) addGap(gap Gap) { f.Gaps = appendGap(f.Gaps, gap) }
 
-// seek returns a position shortly before the first record from a time on.
-func (f *follower) seek(from int64) Position {
-	segments := f.log.allSegments()
-	i := slices.IndexFunc(segments, func(s *segment) bool { return s.records > 0 && s.newest >= from })
-	if i < 0 {
-		return f.synced.end
+// firstSince returns the index of the first segment with a record from a time on, or len(segments).
+func firstSince(segments []*segment, from int64) int {
+	if i := slices.IndexFunc(segments, func(s *segment) bool { return s.records > 0 && s.newest >= from }); i >= 0 {
+		return i
 	}
+	return len(segments)
+}
+
+// seek returns a position shortly before a segment's first record from a time on.
+func (f *follower) seek(s *segment, from int64) Position {
 	offset := int64(segmentHeaderBytes)
-	_ = f.log.withIndex(segments[i], func(x segmentIndex) error { // without an index, the whole segment is read
+	_ = f.log.withIndex(s, func(x segmentIndex) error { // without an index, the whole segment is read
 		blocks, err := x.allBlocks()
 		if j := slices.IndexFunc(blocks, func(b block) bool { return b.newest >= from }); j > 0 {
 			offset = int64(blocks[j-1].end)
 		}
 		return err
 	})
-	return min(newPosition(segments[i].number, offset), f.synced.end)
+	return newPosition(s.number, offset)
 }
 
 // readSegment visits the unread records of a segment, until the page is full.

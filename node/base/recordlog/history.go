@@ -1,12 +1,15 @@
 package recordlog
 
 import (
+	"cmp"
 	"encoding/json"
+	"math"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"slices"
 
+	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/sys/durable"
 )
 
@@ -64,11 +67,17 @@ type history struct {
 	RemovedEnd Position `json:"removed_end,omitempty"`
 	// RemovedUntil is Log.removedUntil. Releases up to v0.6.0 drop it.
 	RemovedUntil int64 `json:"removed_until,omitempty"`
+	// CopyingSince is when the log began to copy. Earlier records of other logs are old history; see [Backlog].
+	CopyingSince int64 `json:"copying_since,omitempty"`
 }
+
+func (h history) current() run { return h.Runs[len(h.Runs)-1] }
+
+func (h history) hasBackup() bool { return len(h.Runs) > 0 && h.Runs[0].ID == 0 }
 
 // run is the time from an Open to the next Close.
 type run struct {
-	ID      uint64   `json:"id"` // random; zero once a restore has moved the run's records
+	ID      uint64   `json:"id"` // random; zero if its records come from a backup or a copy
 	Begin   Position `json:"begin"`
 	BeganAt int64    `json:"began_at"`
 	End     Position `json:"end"` // End and EndedAt are zero until a clean Close
@@ -90,10 +99,11 @@ func loadHistory(dir string) (history, error) {
 	return h, nil
 }
 
-func (l *Log) historyWith(runs []run) history {
+// currentHistory also returns the number of its changes since Open.
+func (l *Log) currentHistory() (h history, changes int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return history{runs, l.removedEnd, l.removedUntil}
+	return history{l.history.Runs, l.removedEnd, l.removedUntil, l.history.CopyingSince}, l.historyChanges
 }
 
 func (h history) save(dir string) error {
@@ -122,7 +132,9 @@ func (l *Log) beginRun() {
 	for len(l.history.Runs) > maxRuns {
 		l.history.joinOldestRuns()
 	}
-	l.isHistorySaved = l.history.save(l.dir) == nil // perhaps a full disk; Sync tries again
+	l.history.CopyingSince = min(now, cmp.Or(l.history.CopyingSince, now))
+	l.historyChanges++
+	_ = l.saveHistory() // perhaps a full disk; Sync tries again
 }
 
 // gapAtEnd returns the span that may be missing after the log's last record. If the log has become shorter, the
@@ -192,7 +204,8 @@ func (l *Log) endRun() error {
 	if l.isDropping {
 		return nil // no record tells of these drops, so the next run must
 	}
-	ended := l.historyWith(slices.Clone(l.history.Runs)) // a reader may still use l.history
+	ended, _ := l.currentHistory()
+	ended.Runs = slices.Clone(ended.Runs) // a reader may still use them
 	last := &ended.Runs[len(ended.Runs)-1]
 	last.End, last.EndedAt = l.end(), now
 	return ended.save(l.dir)
@@ -212,8 +225,9 @@ func (h history) recordedSince(at, now int64) int64 {
 
 // SavedHistory returns the history for a backup: one run that stands for all.
 func (l *Log) SavedHistory() ([]byte, error) {
-	all := run{BeganAt: l.history.Runs[0].BeganAt}
-	for _, r := range l.history.Runs {
+	h, _ := l.currentHistory()
+	all := run{BeganAt: h.Runs[0].BeganAt}
+	for _, r := range h.Runs {
 		all.BeganAt = min(all.BeganAt, r.BeganAt)
 		for _, gap := range r.Gaps {
 			all.Gaps = appendGap(all.Gaps, gap)
@@ -222,24 +236,73 @@ func (l *Log) SavedHistory() ([]byte, error) {
 	return json.Marshal(all)
 }
 
-// historyAfterRestore returns the history after the backup in a directory was merged into the log.
-func (l *Log) historyAfterRestore(dir string, savedAt int64) (history, error) {
+// addBackup adds the history of the backup in a directory to that of a closed log.
+func (l *Log) addBackup(dir string, savedAt int64) error {
 	var backup run
 	data, err := os.ReadFile(filepath.Join(dir, SavedHistoryFile))
 	if durable.IsReadError(err) {
-		return history{}, err
+		return err
 	}
 	_ = json.Unmarshal(data, &backup) // the backup of an earlier release counts as complete
 	backup.EndedAt = savedAt
-	resumedAt := max(l.history.recordedSince(savedAt, l.opts.Now().UnixMilli()), l.CompleteSince())
-	if resumedAt > savedAt {
+	h := l.history
+	if slices.ContainsFunc(h.Runs, func(r run) bool { return r.ID == 0 && r.EndedAt == savedAt }) {
+		return nil
+	}
+	if resumedAt := h.recordedSince(savedAt, l.opts.Now().UnixMilli()); resumedAt > savedAt {
 		backup.Gaps = appendGap(backup.Gaps, Gap{savedAt, resumedAt, SetBack})
+		h.CopyingSince = min(savedAt, cmp.Or(h.CopyingSince, savedAt)) // later records are worth more than the backup's
 	}
-	merged := history{Runs: slices.Concat([]run{backup}, l.history.Runs)}
-	for i := range merged.Runs {
-		merged.Runs[i].ID = 0
+	h.Runs = slices.Insert(h.Runs, 0, backup)
+	return h.save(l.dir)
+}
+
+// NoteGivenBack updates the gaps after a [Source] has sent all that it has of this node's earlier records. That node has
+// followed this one since a time, or zero. So it has all records of a loss that came later, except the last moment's.
+func (l *Log) NoteGivenBack(followedSince int64) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	runs, lane := slices.Clone(l.history.Runs), l.laneOf(l.opts.Node)
+	if beganAt := l.history.recordedSince(0, math.MaxInt64); len(lane) > 0 && lane[0].oldest < beganAt && !l.history.hasBackup() {
+		runs = slices.Insert(runs, 0, run{BeganAt: lane[0].oldest, EndedAt: lane[0].oldest, Gaps: []Gap{{lane[0].oldest, beganAt, SetBack}}})
 	}
-	return merged, nil
+	for i := range runs {
+		r := &runs[i]
+		r.Gaps = slices.Clone(r.Gaps)
+		for j := range r.Gaps {
+			if gap := &r.Gaps[j]; gap.Cause == SetBack {
+				r.EndedAt = max(r.EndedAt, gap.narrow(lane, followedSince))
+			}
+		}
+	}
+	l.history.Runs = runs
+	l.historyChanges++
+}
+
+// narrow returns the time up to which the records of the gap are back.
+func (g *Gap) narrow(givenBack []*segment, followedSince int64) int64 {
+	for _, s := range givenBack {
+		if s.newest < g.To {
+			g.From = max(g.From, s.newest)
+		}
+	}
+	if followedSince == 0 || followedSince >= g.To {
+		return g.From
+	}
+	g.Cause = UncleanStop
+	return g.To
+}
+
+// OwnSince returns when the log's directory was first used. Earlier records of this node come from a backup or a copy.
+func (l *Log) OwnSince() int64 {
+	h, _ := l.currentHistory()
+	return h.Runs[slices.IndexFunc(h.Runs, func(r run) bool { return r.ID != 0 })].BeganAt
+}
+
+// WasInterrupted reports whether the last run has ended without Close, or in doubt.
+func (l *Log) WasInterrupted() bool {
+	h, _ := l.currentHistory()
+	return len(h.current().Gaps) > 0
 }
 
 // runsAfter returns the runs that have begun since a cursor was made. isKnown is false if the cursor's position
@@ -255,8 +318,19 @@ func (h history) runsAfter(c Cursor) (later []run, isKnown bool) {
 
 // Gaps returns the spans in which a crash, damage or a restore may have lost records.
 func (l *Log) Gaps() (gaps []Gap) {
-	for _, r := range l.history.Runs {
+	h, _ := l.currentHistory()
+	for _, r := range h.Runs {
 		gaps = append(gaps, r.Gaps...)
 	}
 	return gaps
+}
+
+// LostPeriods returns the unexpired gaps that are more than the moment of a crash.
+func (l *Log) LostPeriods() (lost []*apiv1.LostPeriod) {
+	for _, gap := range l.Gaps() {
+		if gap.Cause.IsCertain() && gap.To >= l.retentionCutoff() {
+			lost = append(lost, &apiv1.LostPeriod{FromMs: gap.From, ToMs: gap.To})
+		}
+	}
+	return lost
 }

@@ -12,7 +12,7 @@ import (
 
 const (
 	indexMagic       = "rnrecidx"
-	indexVersion     = 1
+	indexVersion     = 2 // version 1 has the same format; see Log.KeysSince
 	indexHeaderBytes = 52
 	blockEntryBytes  = 24
 	entryBytes       = 12
@@ -87,6 +87,7 @@ type indexFile struct {
 	summary
 	source          io.ReaderAt
 	entries, blocks int
+	hasOldKeys      bool
 
 	page [pageBytes]byte
 	// The page that was read last, and its number. Sorted keys often need it again.
@@ -101,8 +102,10 @@ func openIndex(r io.ReaderAt, size int64) (*indexFile, error) {
 	if err != nil {
 		return nil, err
 	}
+	version := byteOrder.Uint32(b[8:])
+	f.hasOldKeys = version < indexVersion
 	switch indexedSize := int64(byteOrder.Uint64(b[12:])); {
-	case string(b[:8]) != indexMagic || byteOrder.Uint32(b[8:]) != indexVersion || indexedSize < size:
+	case string(b[:8]) != indexMagic || version > indexVersion || indexedSize < size:
 		return nil, errBadIndex
 	case indexedSize > size:
 		return nil, errTruncatedSegment

@@ -23,13 +23,18 @@ const (
 	tempSuffix    = ".new"
 )
 
-// segment describes one segment file.
+// segment describes one segment file. It never changes once a read can see it.
 type segment struct {
 	summary
-	number     uint32
+	id         uint64 // see segmentID
+	origin     string // the name of the node that has written it
+	number     uint32 // in that node's log
 	size       int64
 	indexBytes int64
-	index      *index // only for the open segment
+	index      *index // only while it grows
+	version    uint64 // Log.version at its last change
+	isCopy     bool
+	hasOldKeys bool // see Log.KeysSince
 	*segmentFlags
 }
 
@@ -79,7 +84,7 @@ func (l *Log) load() error {
 		}
 		if err != nil {
 			l.loadErr = err
-			l.reportUnreadable(number, err)
+			l.reportUnreadable(&segment{number: number}, err)
 		}
 		delete(indexes, number)
 	}
@@ -89,7 +94,7 @@ func (l *Log) load() error {
 	if err := l.prepareFile(); err != nil {
 		l.saveError(err) // perhaps a full disk; the next write tries again
 	}
-	return nil
+	return l.loadCopies()
 }
 
 // list returns the numbers of all segments in ascending order, and the set of numbers that have an
@@ -133,18 +138,27 @@ func (l *Log) validateFormatVersion(number uint32) error {
 	return nil
 }
 
+// readSummary describes a sealed segment from its index file.
+func (l *Log) readSummary(s *segment) error {
+	return l.withIndexFile(s, func(x *indexFile) error {
+		s.summary, s.indexBytes, s.hasOldKeys = x.summary, indexFileBytes(x.entries, x.blocks), x.hasOldKeys
+		return nil
+	})
+}
+
 func (l *Log) addSealed(number uint32) error {
 	info, err := os.Stat(l.path(number, recordsSuffix))
 	if err != nil {
 		return err
 	}
-	s := &segment{number: number, size: info.Size(), segmentFlags: &segmentFlags{}}
-	err = l.withIndexFile(s, func(x *indexFile) error {
-		s.summary, s.indexBytes = x.summary, indexFileBytes(x.entries, x.blocks)
-		return nil
-	})
+	s := &segment{origin: l.opts.Node, number: number, size: info.Size(), segmentFlags: &segmentFlags{}}
+	if r, err := l.openReader(s); err == nil { // otherwise the segment is reported when it is read
+		s.id = readSegmentID(r.file, number)
+		_ = r.file.Close() // it was only read
+	}
+	err = l.readSummary(s)
 	if errors.Is(err, errTruncatedSegment) {
-		l.reportDamage(s.segmentFlags, number, err)
+		l.reportDamage(s, err)
 	}
 	if err != nil {
 		content, err := l.reindex(s)
@@ -162,7 +176,7 @@ func (l *Log) addSealed(number uint32) error {
 		// decides when it expires.
 		s.oldest, s.newest = info.ModTime().UnixMilli(), info.ModTime().UnixMilli()
 	}
-	l.sealed = append(l.sealed, s)
+	l.sealed, l.byID[s.id] = append(l.sealed, s), s
 	return nil
 }
 
@@ -192,12 +206,15 @@ func (l *Log) resumeSegment(file *os.File) error {
 	}
 	l.file, l.index, l.size, l.needsTruncate = file, content.index, content.end, content.end < info.Size()
 	l.firstRecordAt = time.UnixMilli(l.index.oldest)
+	if l.index.records > 0 {
+		l.openID = readSegmentID(file, l.number)
+	}
 	if info.Size() < segmentHeaderBytes {
 		l.file = nil
 		return file.Close() // prepareFile recreates the file
 	}
 	if content.lost > 0 {
-		l.reportDamage(l.segmentFlags, l.number, lostBytesError(content.lost))
+		l.reportDamage(&segment{number: l.number, segmentFlags: l.segmentFlags}, lostBytesError(content.lost))
 	}
 	return nil
 }
@@ -212,32 +229,35 @@ type segmentContent struct {
 
 // readSegment reads a whole segment and builds its index.
 func (o *Options) readSegment(file io.ReaderAt, number uint32, size int64) segmentContent {
-	r := &reader{from: file, number: number, size: size, readAhead: 1 << 20}
 	s := segmentContent{end: segmentHeaderBytes}
+	s.readUpTo(o, file, number, size, func(record) {})
+	return s
+}
+
+// readUpTo adds the records between s.end and size, and passes each to visit.
+func (s *segmentContent) readUpTo(o *Options, file io.ReaderAt, number uint32, size int64, visit func(record)) {
+	r := &reader{from: file, number: number, size: size, readAhead: 1 << 20}
 	var keys []uint64
-	for {
-		rec, ok := r.next(s.end)
-		if !ok {
-			s.readErr = r.err
-			return s
-		}
+	for rec, ok := r.next(s.end); ok; rec, ok = r.next(s.end) {
 		keys = o.appendKeys(keys[:0], rec.keys, rec.data)
 		s.add(rec.start, rec.end, rec.timeMillis, keys)
 		s.lost += rec.start - s.end
 		s.end = rec.end
+		visit(rec)
 	}
+	s.readErr = r.err
 }
 
 // reindex rebuilds the index of a sealed segment.
 func (l *Log) reindex(s *segment) (*segmentContent, error) {
-	file, err := os.Open(l.path(s.number, recordsSuffix))
+	file, err := os.Open(l.pathOf(s, recordsSuffix))
 	if err != nil {
 		return nil, err
 	}
 	defer file.Close()
 	content := l.opts.readSegment(file, s.number, s.size)
 	if lost := content.lost + s.size - content.end; lost > 0 {
-		l.reportDamage(s.segmentFlags, s.number, lostBytesError(lost))
+		l.reportDamage(s, lostBytesError(lost))
 	}
 	if content.readErr != nil {
 		s.partialIndex.Store(&content.index)
@@ -245,23 +265,23 @@ func (l *Log) reindex(s *segment) (*segmentContent, error) {
 	}
 	if l.opts.CheckDiskSpace == nil || l.opts.CheckDiskSpace() == nil {
 		// If this fails, the next read rebuilds the index.
-		_ = l.writeIndex(s.number, s.size, &content.index)
+		_ = l.writeIndex(s, &content.index)
 	}
 	if _, err := os.Stat(file.Name()); errors.Is(err, fs.ErrNotExist) {
-		_ = os.Remove(l.path(s.number, indexSuffix)) // the segment was removed meanwhile
+		_ = os.Remove(l.pathOf(s, indexSuffix)) // the segment was removed meanwhile
 	}
 	return &content, nil
 }
 
 // reportDamage logs an alarm about a damaged segment, once per segment.
-func (l *Log) reportDamage(flags *segmentFlags, number uint32, cause error) {
-	if !flags.damaged.Swap(true) {
-		l.opts.Logger.Error("alarm", "error", fmt.Errorf("%s is damaged: %w; all other records can be read. If the machine has not just lost power, check the disk", l.path(number, recordsSuffix), cause))
+func (l *Log) reportDamage(s *segment, cause error) {
+	if !s.damaged.Swap(true) {
+		l.opts.Logger.Error("alarm", "error", fmt.Errorf("%s is damaged: %w; all other records can be read. If the machine has not just lost power, check the disk", l.pathOf(s, recordsSuffix), cause))
 	}
 }
 
 func lostBytesError(n int64) error { return fmt.Errorf("%d bytes of records are lost", n) }
 
-func (l *Log) reportUnreadable(number uint32, err error) {
-	l.opts.Logger.Error("alarm", "error", fmt.Errorf("failed to read %s; its records are unavailable until the file is readable and the program is restarted: %w", l.path(number, recordsSuffix), err))
+func (l *Log) reportUnreadable(s *segment, err error) {
+	l.opts.Logger.Error("alarm", "error", fmt.Errorf("failed to read %s; its records are unavailable until the file is readable and the program is restarted: %w", l.pathOf(s, recordsSuffix), err))
 }

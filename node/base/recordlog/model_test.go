@@ -65,7 +65,7 @@ func (m *model) flush(t *rapid.T) {
 	if i == 0 {
 		return
 	}
-	err := m.log.Scan(t.Context(), 0, m.now.UnixMilli()+1, 0, func(p Position, _ int64, _ []byte) bool {
+	err := m.log.Scan(t.Context(), 0, m.now.UnixMilli()+1, func(p Position, _ int64, _ []byte) bool {
 		i--
 		m.unflushed[i].p = p
 		return i > 0
@@ -144,7 +144,7 @@ func (m *model) scan(t *rapid.T) {
 }
 
 // compare returns a callback for Find or Scan that compares each record with the next one in want.
-func (m *model) compare(t *rapid.T, want *[]modelRecord, pageSize int) func(Position, int64, []byte) bool {
+func (m *model) compare(t *rapid.T, want *[]modelRecord, pageSize int) func(string, int64, []byte) bool {
 	return func(p Position, timeMillis int64, data []byte) bool {
 		if len(*want) == 0 {
 			t.Fatalf("unexpected record %.20q", data)

@@ -10,7 +10,8 @@ const idleSegments = 64
 
 // segmentFiles holds the files of one segment that searches by key have opened so far. One search at a time uses them.
 type segmentFiles struct {
-	number    uint32
+	owner     *segmentFlags
+	slot      uint32 // in Log.idleFiles
 	indexFile *os.File
 	index     *indexFile
 	records   *segmentReader
@@ -18,15 +19,19 @@ type segmentFiles struct {
 
 // borrowFiles returns the files that an earlier search has left open, or else unopened ones.
 func (l *Log) borrowFiles(s *segment) *segmentFiles {
-	f := l.idleFiles[s.number%idleSegments].Swap(nil)
-	if f == nil || f.number != s.number {
+	slot := s.number % idleSegments
+	if s.isCopy {
+		slot = uint32(s.id % idleSegments)
+	}
+	f := l.idleFiles[slot].Swap(nil)
+	if f == nil || f.owner != s.segmentFlags {
 		f.close()
-		return &segmentFiles{number: s.number}
+		return &segmentFiles{owner: s.segmentFlags, slot: slot}
 	}
 	return f
 }
 
-func (l *Log) returnFiles(f *segmentFiles) { l.idleFiles[f.number%idleSegments].Swap(f).close() }
+func (l *Log) returnFiles(f *segmentFiles) { l.idleFiles[f.slot].Swap(f).close() }
 
 func (l *Log) closeIdleFiles() {
 	for i := range l.idleFiles {
@@ -71,7 +76,7 @@ func (l *Log) findStarts(s *segment, f *segmentFiles, key uint64, isOften bool) 
 
 func (l *Log) findInIndexFile(s *segment, f *segmentFiles, key uint64, isOften bool) (starts []uint32, err error) {
 	if f.index == nil {
-		if f.indexFile, err = os.Open(l.path(s.number, indexSuffix)); err != nil {
+		if f.indexFile, err = os.Open(l.pathOf(s, indexSuffix)); err != nil {
 			return nil, err
 		}
 		if f.index, err = openIndex(f.indexFile, s.size); err != nil {
@@ -101,7 +106,7 @@ func (l *Log) readRecord(s *segment, f *segmentFiles, key uint64, start uint32) 
 	r.reader = reader{from: r.file, number: s.number, size: s.size, readAhead: recordReadAhead, data: r.data[:0]}
 	rec, ok = r.record(int64(start))
 	if !ok || !slices.Contains(rec.keys[:], key) && !slices.Contains(l.opts.appendKeys(nil, rec.keys, rec.data), key) {
-		l.reportDamage(s.segmentFlags, s.number, lostBytesError(max(headerBytes, rec.end-int64(start))))
+		l.reportDamage(s, lostBytesError(max(headerBytes, rec.end-int64(start))))
 		return rec, false, nil
 	}
 	return rec, true, nil

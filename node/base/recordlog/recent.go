@@ -20,19 +20,21 @@ const recentSegments = 128
 const recentPeriod = 73 * time.Hour
 
 // RecentSince returns the time from which a search by key is cheap, or zero if that is true of the whole log.
-func (l *Log) RecentSince() int64 {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if len(l.sealed) <= recentSegments {
-		return 0
+func (l *Log) RecentSince() (since int64) {
+	for _, lane := range l.allLanes() {
+		if last := len(lane) - recentSegments - 2; last >= 0 {
+			since = max(since, lane[last].newest+1)
+		}
 	}
-	return l.sealed[len(l.sealed)-recentSegments-1].newest + 1
+	return since
 }
 
-// segmentsSince is like allSegments, but skips the leading segments whose records are all before from.
-func (l *Log) segmentsSince(from int64) []*segment {
-	l.mu.Lock()
-	defer l.mu.Unlock()
+// KeysSince returns the time from which the indexes have all keys of [Options.MoreKeys], or zero. Releases up to
+// v0.10.0 derived fewer.
+func (l *Log) KeysSince() int64 { return l.keysSince }
+
+// ownSince is like snapshot, but skips the leading segments whose records are all before from.
+func (l *Log) ownSince(from int64) []*segment {
 	for i := len(l.newestSoFar); i < len(l.sealed); i++ {
 		before := int64(math.MinInt64)
 		if i > 0 {
@@ -44,22 +46,16 @@ func (l *Log) segmentsSince(from int64) []*segment {
 	return l.snapshot()[first:]
 }
 
-// searchIndexes calls visit with the offsets of the records with a key, for each segment that overlaps a time range
-// and has any, newest first. If isSecond is set, it may skip the records that have the key in another place,
+// searchIndexes calls visit with the offsets of the records with a key, for each segment of a lane that overlaps a time
+// range and has any, newest first. If isSecond is set, it may skip the records that have the key in another place,
 // and visit may get no files.
 func (l *Log) searchIndexes(
-	ctx context.Context, key uint64, isSecond bool, from, to int64, visit func(*segment, *segmentFiles, []uint32) (bool, error),
+	ctx context.Context, segments []*segment, key uint64, isSecond bool, from, to int64,
+	visit func(*segment, *segmentFiles, []uint32) (bool, error),
 ) error {
-	if key == 0 {
-		return nil
-	}
-	if err := l.flushFor(key, !isSecond && l.opts.MoreKeys != nil); errors.Is(err, os.ErrClosed) {
-		return err // other errors have already been logged
-	}
-	segments := l.segmentsSince(from)
-	newest, recentSince := segments[len(segments)-1].number, int64(math.MaxInt64)
-	if segments[0].number+recentSegments < newest { // reading the clock costs as much as searching a few segments
-		recentSince = l.opts.Now().Add(-recentPeriod).UnixMilli()
+	recentSince := int64(math.MinInt64)
+	if len(segments) > recentSegments+1 { // reading the clock costs as much as searching a few segments
+		recentSince = min(segments[len(segments)-recentSegments-1].newest, l.opts.Now().Add(-recentPeriod).UnixMilli())
 	}
 	if isSecond {
 		prefetchSecond(segments, key)
@@ -72,7 +68,7 @@ func (l *Log) searchIndexes(
 				return true, nil
 			}
 		}
-		isRecent := s.number+recentSegments >= newest || s.newest >= recentSince
+		isRecent := s.newest >= recentSince
 		if isRecent && s.digests.rulesOut(key) {
 			return true, nil
 		}
@@ -84,6 +80,17 @@ func (l *Log) searchIndexes(
 		}
 		return visit(s, files, starts)
 	})
+}
+
+// lanesFor appends the lanes that a search for a key must read.
+func (l *Log) lanesFor(lanes [][]*segment, key uint64, isSecond bool, from int64) ([][]*segment, error) {
+	if key == 0 {
+		return nil, nil
+	}
+	if err := l.flushFor(key, !isSecond && l.opts.MoreKeys != nil); errors.Is(err, os.ErrClosed) {
+		return nil, err // other errors have already been logged
+	}
+	return l.appendLanesSince(lanes, from), nil
 }
 
 // flushFor is like Flush, but skips the write if no queued record has the key.

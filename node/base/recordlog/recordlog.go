@@ -18,16 +18,21 @@ import (
 // Options are the settings of a log.
 type Options struct {
 	Logger *slog.Logger
+	// Node is the name of the node that writes the log.
+	Node string
 	// Retention is how long a record is kept, counted from its timestamp. Zero means no limit.
 	Retention time.Duration
 	// KeepOnDisk, if longer than Retention, delays the removal. Only [Log.Segments] finds the records meanwhile.
 	KeepOnDisk time.Duration
-	// MoreKeys, if not nil, appends further keys of a record, which it derives from the data. They are only
-	// in the index, and [Segment.Find] finds them.
+	// MoreKeys, if not nil, appends further keys of a record, which it derives from the data. keys ends with
+	// the record's own two. The further keys are only in the index, and [Segment.Find] finds them.
 	MoreKeys func(keys []uint64, data []byte) []uint64
 	// OnWrite, if not nil, receives each record once it is written, and before a search can find it. The data is
 	// valid until it returns.
 	OnWrite func(p Position, keys [2]uint64, data []byte)
+	// OnCopy, if not nil, is like OnWrite for each record that arrives from a [Source]. A search that begins
+	// meanwhile waits, and finds the record.
+	OnCopy func(origin string, timeMillis int64, data []byte)
 	// MaxBytes is the approximate limit of the log's disk usage. At the limit, the oldest segment is
 	// removed. Zero means no limit.
 	MaxBytes int64
@@ -102,26 +107,34 @@ type Log struct {
 	pendingError  error         // error for the next alarm
 	isDropping    bool          // the last write has failed
 	closed        bool
+	growing       map[uint64]*growingCopy
+	unsynced      map[string]bool // the files that have received parts since the last sync
 
-	history history // does not change after Open
-	loadErr error   // why a segment could not be read in full during Open
+	keysSince int64 // see KeysSince
+	loadErr   error // why a segment could not be read in full during Open
 	// syncMu is held during a sync, and is taken before writeMu. It guards the fields below.
-	syncMu          sync.Mutex
-	isHistorySaved  bool
-	savedRemovedEnd Position
+	syncMu       sync.Mutex
+	savedChanges int // historyChanges at the last save
 
 	idleFiles [idleSegments]atomic.Pointer[segmentFiles] // by the segment's number
 
 	reindexMu sync.Mutex // held while a read rebuilds an index
 
 	// mu guards the fields that reads use. It is never held during disk I/O.
-	mu      sync.Mutex
-	sealed  []*segment // oldest first; copy-on-write
-	number  uint32     // number of the open segment
-	size    int64
-	index   index
-	written int64 // see Stats.Written
-	synced  syncPoint
+	mu             sync.Mutex
+	sealed         []*segment          // oldest first; copy-on-write
+	copies         [][]*segment        // a lane for each origin; copy-on-write
+	byID           map[uint64]*segment // sealed and copies; changing it requires writeMu too
+	version        uint64              // counts the changes of byID
+	backlogs       map[*Source]Backlog
+	history        history // its runs are copy-on-write
+	historyChanges int
+	openID         uint64 // id of the open segment; zero while it is empty
+	number         uint32 // number of the open segment
+	size           int64
+	index          index
+	written        int64 // see Stats.Written
+	synced         syncPoint
 	// removedEnd is the end of the segment that was removed last, or zero. A follower there has missed none of it.
 	removedEnd   Position
 	removedUntil int64 // time of the newest record that was removed; zero if unknown
@@ -138,7 +151,7 @@ type Stats struct {
 	FullBytes  int64  // size at which the log counts as full; 0 if unlimited
 	Oldest     int64  // Unix milliseconds of the oldest readable record; 0 if there is none
 	Lost       uint64 // records dropped since Open
-	Written    int64  // bytes written since Open, indexes included
+	Written    int64  // bytes written or copied since Open, indexes included
 	HasRemoved bool   // some records have expired or were removed
 	IsCapped   bool   // the disk has no space for another segment
 }
@@ -151,8 +164,17 @@ func Open(dir string, o Options) (*Log, error) {
 		return nil, err
 	}
 	l.beginRun()
+	l.sealInherited()
 	l.maintain()
 	return l, nil
+}
+
+// sealInherited lets each run begin a segment. Another node may have copied records that a crash or an old disk has
+// taken from the last one, so their positions must not be used again.
+func (l *Log) sealInherited() {
+	if l.index.records > 0 {
+		l.seal()
+	}
 }
 
 // openFiles opens a log without beginning a run in its history. Such a log is closed with closeFiles.
@@ -172,7 +194,10 @@ func openFiles(dir string, o Options) (*Log, error) {
 	if err != nil {
 		return nil, err
 	}
-	l := &Log{dir: dir, opts: o, lock: lock, queue: newQueue(o.QueueBytes)}
+	l := &Log{
+		dir: dir, opts: o, lock: lock, queue: newQueue(o.QueueBytes),
+		growing: map[uint64]*growingCopy{}, unsynced: map[string]bool{}, byID: map[uint64]*segment{}, backlogs: map[*Source]Backlog{},
+	}
 	if l.history, err = loadHistory(dir); err != nil {
 		return nil, errors.Join(err, lock.Close())
 	}
@@ -181,7 +206,12 @@ func openFiles(dir string, o Options) (*Log, error) {
 	}
 	l.debt = l.size
 	l.removedUntil = l.history.RemovedUntil
-	l.removedEnd, l.savedRemovedEnd = l.history.RemovedEnd, l.history.RemovedEnd
+	l.removedEnd = l.history.RemovedEnd
+	for _, s := range l.byID {
+		if s.hasOldKeys {
+			l.keysSince = max(l.keysSince, s.newest+1)
+		}
+	}
 	return l, nil
 }
 
@@ -243,15 +273,18 @@ func (l *Log) Flush() error {
 func (l *Log) Stats() Stats { return l.StatsSince(l.retentionCutoff()) }
 
 // CompleteSince returns the time from which the log has all its records, in Unix milliseconds. It returns
-// zero if the log has never removed any.
+// zero if the log has never removed any, and lacks no old history of a [Source].
 func (l *Log) CompleteSince() int64 {
 	cutoff := l.retentionCutoff()
-	s := l.StatsSince(cutoff)
+	s, since := l.StatsSince(cutoff), l.copiesDisplacedBefore()
 	if !s.HasRemoved {
-		return 0
+		return since
 	}
-	return max(s.Oldest, cutoff) // Oldest is zero if all records have expired
+	return max(s.Oldest, cutoff, since) // Oldest is zero if all records have expired
 }
+
+// ExpiredBefore returns the time before which reads skip the records.
+func (l *Log) ExpiredBefore() int64 { return l.retentionCutoff() }
 
 // StatsSince is like [Log.Stats], but takes the records before cutoff as expired.
 func (l *Log) StatsSince(cutoff int64) Stats {
@@ -275,12 +308,18 @@ func (l *Log) StatsSince(cutoff int64) Stats {
 	if len(l.sealed) > 0 {
 		first = l.sealed[0].number
 	}
-	s.HasRemoved = first > 1
+	s.HasRemoved = first > 1 || l.removedUntil != 0
 	s.Written = l.written
 	for _, sealed := range l.sealed {
-		add(sealed.summary, sealed.size+sealed.indexBytes)
+		add(sealed.summary, sealed.bytesOnDisk())
 	}
 	add(l.index.summary, l.size+l.index.fileBytes())
+	for _, lane := range l.copies {
+		s.HasRemoved = s.HasRemoved || lane[0].number > 1
+		for _, copied := range lane {
+			add(copied.summary, copied.bytesOnDisk())
+		}
+	}
 	l.mu.Unlock()
 	return s
 }

@@ -49,7 +49,7 @@ func reopen(t testing.TB, l *Log) *Log {
 
 func find(t testing.TB, l *Log, key uint64) (records []foundRecord) {
 	t.Helper()
-	err := l.Find(t.Context(), key, func(_ Position, timeMillis int64, data []byte) bool {
+	err := l.Find(t.Context(), key, func(_ string, timeMillis int64, data []byte) bool {
 		records = append(records, foundRecord{timeMillis, string(data)})
 		return true
 	})
@@ -61,7 +61,7 @@ func find(t testing.TB, l *Log, key uint64) (records []foundRecord) {
 
 func scan(t testing.TB, l *Log, from, to int64) (records []foundRecord) {
 	t.Helper()
-	err := l.Scan(t.Context(), from, to, 0, func(_ Position, timeMillis int64, data []byte) bool {
+	err := l.Scan(t.Context(), from, to, func(_ string, timeMillis int64, data []byte) bool {
 		records = append(records, foundRecord{timeMillis, string(data)})
 		return true
 	})
@@ -108,7 +108,7 @@ func TestRecordIsFoundByKeyAndTime(t *testing.T) {
 		requireRecords(t, "by a key that one record has twice", find(t, l, 3), foundRecord{11, ""})
 		requireRecords(t, "by key 0", find(t, l, 0))
 		var between []foundRecord
-		err := l.FindBetween(t.Context(), 1, 10, 12, func(_ Position, timeMillis int64, data []byte) bool {
+		err := l.FindBetween(t.Context(), 1, 10, 12, func(_ string, timeMillis int64, data []byte) bool {
 			between = append(between, foundRecord{timeMillis, string(data)})
 			return true
 		})
@@ -215,7 +215,7 @@ func TestPositionsIncreaseAfterAllRecordsExpire(t *testing.T) {
 	var last Position
 	for range 3 {
 		l.Append(now.UnixMilli(), [2]uint64{}, nil)
-		err := l.Scan(t.Context(), 0, now.UnixMilli()+1, 0, func(p Position, _ int64, _ []byte) bool {
+		err := l.Scan(t.Context(), 0, now.UnixMilli()+1, func(p Position, _ int64, _ []byte) bool {
 			if p <= last {
 				t.Errorf("position %d comes after %d", p, last)
 			}
@@ -364,7 +364,7 @@ func TestReadSurvivesRemovalOfSegment(t *testing.T) {
 	l := open(t, t.TempDir(), Options{MaxBytes: 2 << 20})
 	fill(t, l, 1, 200)
 	next := int64(199)
-	err := l.Scan(t.Context(), 0, 10_000, 0, func(p Position, timeMillis int64, data []byte) bool {
+	err := l.Scan(t.Context(), 0, 10_000, func(p Position, timeMillis int64, data []byte) bool {
 		if timeMillis != next || string(data) != fmt.Sprintf("%01000d", timeMillis) {
 			t.Fatalf("record %d is %.20s…, and %d should be next", timeMillis, data, next)
 		}
@@ -432,7 +432,7 @@ func TestReadReportsMissingSegment(t *testing.T) {
 		t.Fatal(err)
 	}
 	readCount := 0
-	err := l.Scan(t.Context(), 0, 1000, 0, func(Position, int64, []byte) bool { readCount++; return true })
+	err := l.Scan(t.Context(), 0, 1000, func(string, int64, []byte) bool { readCount++; return true })
 	if !errors.Is(err, os.ErrNotExist) || readCount < 400 {
 		t.Errorf("with a segment missing: got %d records, %v; want at least 400 and ErrNotExist", readCount, err)
 	}
@@ -443,7 +443,7 @@ func TestReadStopsWithContext(t *testing.T) {
 	fill(t, l, 1, 600)
 	ctx, stop := context.WithCancel(t.Context())
 	readCount := 0
-	err := l.Scan(ctx, 0, 1000, 0, func(Position, int64, []byte) bool {
+	err := l.Scan(ctx, 0, 1000, func(string, int64, []byte) bool {
 		readCount++
 		stop()
 		return true

@@ -22,11 +22,15 @@ func (l *Log) keepSecondKeys(s *segment) {
 	l.mu.Lock()
 	list := l.index.snapshot().secondKeys
 	l.mu.Unlock()
-	filter := make(keyFilter, len(list.keys)/secondKeysPerWord+1)
-	for _, key := range list.keys {
+	s.secondKeys.Store(&sealedKeys{filterOf(list.keys), &list})
+}
+
+func filterOf(keys []uint64) keyFilter {
+	filter := make(keyFilter, len(keys)/secondKeysPerWord+1)
+	for _, key := range keys {
 		filter.add(key)
 	}
-	s.secondKeys.Store(&sealedKeys{filter, &list})
+	return filter
 }
 
 // prefetchSecond lets the cache misses of the segments' filters overlap.

@@ -16,20 +16,23 @@ type Segment struct {
 	from, to int64
 }
 
-// Segments returns the segments that may have records with from <= timeMillis < to, in the order in which
-// they were written. They have all records appended before the call, and yield only those in that range.
+// Segments returns the segments that may have records with from <= timeMillis < to. Those of one node are in the
+// order in which they were written. They have all records appended before the call, and yield only those in that range.
 func (l *Log) Segments(from, to int64) ([]Segment, error) {
 	if err := l.Flush(); errors.Is(err, os.ErrClosed) {
 		return nil, err // other errors have already been logged
 	}
 	var segments []Segment
-	for _, s := range l.allSegments() {
+	for s := range eachOf(l.appendLanesSince(nil, from)) {
 		if s.records > 0 && s.newest >= from && s.oldest < to {
 			segments = append(segments, Segment{l, s, from, to})
 		}
 	}
 	return segments, nil
 }
+
+// Origin returns the name of the node that has written the segment.
+func (s Segment) Origin() string { return s.segment.origin }
 
 // Oldest returns the time of the oldest record, in Unix milliseconds.
 func (s Segment) Oldest() int64 { return max(s.from, s.segment.oldest) }
@@ -90,7 +93,7 @@ func (s Segment) Find(keys []uint64, isWanted func(key uint64) bool, visit Visit
 		rec, ok := r.record(int64(e.start))
 		if !ok {
 			lost := max(headerBytes, rec.end-int64(e.start))
-			s.log.reportDamage(s.segment.segmentFlags, s.segment.number, lostBytesError(lost))
+			s.log.reportDamage(s.segment, lostBytesError(lost))
 			continue
 		}
 		if err := s.visitInRange(rec, visit); err != nil {
@@ -132,7 +135,7 @@ func (s Segment) unlessRemoved(err error) error {
 	switch {
 	case s.segment.removed.Load():
 	case errors.Is(err, fs.ErrNotExist):
-		s.log.reportDamage(s.segment.segmentFlags, s.segment.number, err)
+		s.log.reportDamage(s.segment, err)
 	default:
 		return err
 	}

@@ -41,6 +41,9 @@ func (l *Log) bytesOnDisk() int64 {
 	for _, s := range l.sealed {
 		bytes += s.bytesOnDisk()
 	}
+	for s := range eachOf(l.copies) {
+		bytes += s.bytesOnDisk()
+	}
 	return bytes
 }
 
@@ -69,16 +72,21 @@ func (l *Log) replaceOldest(n int64) error {
 	return nil
 }
 
+// donor returns the log of [Options.Donor], or nil.
+func (l *Log) donor() *Log {
+	if l.opts.Donor == nil {
+		return nil
+	}
+	return l.opts.Donor()
+}
+
 // payer returns the log whose records make way for those of l.
 func (l *Log) payer() *Log {
-	if l.opts.Donor == nil {
-		return l
-	}
 	donorKeeps := int64(minLogBytes)
 	if !l.opts.NeverReplaces {
 		donorKeeps = max(donorKeeps, l.bytesOnDisk())
 	}
-	if donor := l.opts.Donor(); donor != nil && donor.bytesOnDisk() > donorKeeps {
+	if donor := l.donor(); donor != nil && donor.bytesOnDisk() > donorKeeps {
 		return donor
 	}
 	return l
@@ -96,10 +104,10 @@ func (l *Log) removeForDebt(debtor *Log, slack int64) (freed int64, err error) {
 	if len(l.sealed) == 0 && l != debtor && l.index.records > 0 && debtor.debt >= slack {
 		l.seal() // an idle donor would keep its segment open
 	}
-	if len(l.sealed) == 0 || !l.canRemove(l.sealed[0]) {
+	oldest := l.oldestRemovable()
+	if oldest == nil {
 		return 0, nil
 	}
-	oldest := l.sealed[0]
 	if debtor.debt < min(oldest.bytesOnDisk(), slack) {
 		return 0, nil
 	}
@@ -118,8 +126,33 @@ func (l *Log) removeUnwanted(s *segment) error {
 	return nil
 }
 
-// DisplacedBefore returns the time before which unexpired records were removed for lack of space, or zero.
+// DisplacedBefore returns the time before which unexpired records are missing for lack of space, or have not been
+// copied yet. It is zero if there are none.
 func (l *Log) DisplacedBefore() int64 {
+	return max(l.ownDisplacedBefore(), l.copiesDisplacedBefore())
+}
+
+// copiesDisplacedBefore is DisplacedBefore for a log that has copies, or lacks some.
+func (l *Log) copiesDisplacedBefore() int64 {
+	cutoff := l.retentionCutoff()
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	until, oldest, isCut := l.lacksUntil(), int64(math.MaxInt64), false
+	for _, lane := range l.copies {
+		until = max(until, l.removedUntil)
+		oldest, isCut = min(oldest, lane[0].oldest), isCut || lane[0].number > 1
+	}
+	// A backup does not say why its first segments are missing.
+	if isCut && l.history.hasBackup() && l.removedUntil == 0 && (len(l.sealed) == 0 || l.sealed[0].oldest > oldest) {
+		until = max(until, oldest)
+	}
+	if until == 0 || until < cutoff {
+		return 0
+	}
+	return until + 1
+}
+
+func (l *Log) ownDisplacedBefore() int64 {
 	cutoff := l.retentionCutoff()
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -47,12 +47,19 @@ func (l *Log) Sync() error {
 	if err := l.syncWritten(now); err != nil {
 		return err
 	}
-	current := l.historyWith(l.history.Runs)
-	if l.isHistorySaved && l.savedRemovedEnd == current.RemovedEnd {
+	return errors.Join(l.syncCopies(), l.saveHistory())
+}
+
+// saveHistory saves the history if it has changed. It requires l.syncMu.
+func (l *Log) saveHistory() error {
+	current, changes := l.currentHistory()
+	if changes == l.savedChanges {
 		return nil
 	}
 	err := current.save(l.dir)
-	l.isHistorySaved, l.savedRemovedEnd = err == nil, current.RemovedEnd
+	if err == nil {
+		l.savedChanges = changes
+	}
 	return err
 }
 

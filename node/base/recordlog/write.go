@@ -134,6 +134,9 @@ func (l *Log) writeRecords(frames []byte) error {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	if l.index.records == 0 {
+		l.openID = segmentID(frames, l.number)
+	}
 	l.written += int64(len(frames) + len(l.keys)*entryBytes)
 	keysStart := 0
 	for _, keysEnd := range l.keyEnds {
@@ -182,21 +185,23 @@ func createSegment(path string) (*os.File, error) {
 // seal writes the index of the open segment and starts the next segment. If writing the index fails
 // or is interrupted, the index is rebuilt later.
 func (l *Log) seal() {
-	if err := l.writeIndex(l.number, l.size, &l.index); err != nil {
+	sealedSegment := l.openSegment()
+	if err := l.writeIndex(sealedSegment, &l.index); err != nil {
 		l.saveError(err)
 	}
 	if err := l.file.Close(); err != nil {
 		l.saveError(err)
 	}
 	l.file = nil
-	sealedSegment := &segment{number: l.number, size: l.size, indexBytes: l.index.fileBytes(), summary: l.index.summary, segmentFlags: l.segmentFlags}
 	next := index{keyList: l.index.emptied(), secondKeys: l.index.secondKeys.emptied()}
 	if l.opts.MoreKeys != nil {
 		l.keepSecondKeys(sealedSegment)
 	}
 	l.mu.Lock()
 	l.sealed = append(slices.Clip(l.sealed), sealedSegment)
-	l.number, l.size, l.segmentFlags = l.number+1, 0, &segmentFlags{}
+	l.version++
+	sealedSegment.version, l.byID[l.openID] = l.version, sealedSegment
+	l.openID, l.number, l.size, l.segmentFlags = 0, l.number+1, 0, &segmentFlags{}
 	l.index = next
 	l.mu.Unlock()
 	if err := l.prepareFile(); err != nil {
@@ -206,9 +211,9 @@ func (l *Log) seal() {
 
 // writeIndex atomically replaces an index file. It does not sync the file, because a damaged index
 // can be rebuilt.
-func (l *Log) writeIndex(number uint32, size int64, x *index) error {
-	path := l.path(number, indexSuffix)
-	if err := os.WriteFile(path+tempSuffix, x.encode(size), 0o600); err != nil {
+func (l *Log) writeIndex(s *segment, x *index) error {
+	path := l.pathOf(s, indexSuffix)
+	if err := os.WriteFile(path+tempSuffix, x.encode(s.size), 0o600); err != nil {
 		return errors.Join(err, os.Remove(path+tempSuffix))
 	}
 	return os.Rename(path+tempSuffix, path)
@@ -224,8 +229,10 @@ func (l *Log) maintain() {
 	if l.index.records > 0 && (l.size+l.index.fileBytes() >= l.segmentSizeLimit() || l.isOld()) {
 		l.seal()
 	}
+	l.sealIdleCopies()
+	sealed := slices.Concat(append(slices.Clip(l.copies), l.sealed)...)
 	recentSince := l.opts.Now().Add(-recentPeriod).UnixMilli()
-	for _, s := range l.sealed {
+	for _, s := range sealed {
 		s.digests.freeIfIdle()
 		if s.newest < recentSince {
 			s.secondKeys.Store(nil)
@@ -233,7 +240,7 @@ func (l *Log) maintain() {
 	}
 	l.closeIdleFiles()
 	cutoff := l.removalCutoff()
-	for _, s := range l.sealed {
+	for _, s := range sealed {
 		if s.newest < cutoff && l.canRemove(s) {
 			if err := l.removeUnwanted(s); err != nil {
 				l.saveError(err)
@@ -290,49 +297,73 @@ func (l *Log) removeSegmentsToFit(n int64) error {
 	if limit == 0 {
 		return nil
 	}
-	for len(l.sealed) > 0 && l.canRemove(l.sealed[0]) {
-		if bytes := l.bytesOnDisk() + n; bytes <= limit || bytes <= l.opts.MaxBytesWithLoan && l.donorLendsFor(l.sealed[0]) {
+	for oldest := l.oldestRemovable(); oldest != nil; oldest = l.oldestRemovable() {
+		if bytes := l.bytesOnDisk() + n; bytes <= limit || bytes <= l.opts.MaxBytesWithLoan && l.donorLendsFor(oldest.newest) {
 			break
 		}
-		if err := l.removeUnwanted(l.sealed[0]); err != nil {
+		if err := l.removeUnwanted(oldest); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// donorLendsFor reports whether the donor has records as old as a segment, and has space left to give up.
-func (l *Log) donorLendsFor(s *segment) bool {
-	donor := l.opts.Donor()
+// donorLendsFor reports whether the donor has records as old as a time, and has space left to give up.
+func (l *Log) donorLendsFor(newest int64) bool {
+	donor := l.donor()
 	if donor == nil {
 		return true // it is opened last, and a restart must not end the loan
 	}
 	oldest := donor.Stats().Oldest
-	return oldest != 0 && oldest <= s.newest && donor.maxBytes() > donor.leastMaxBytes()
+	return oldest != 0 && oldest <= newest && donor.maxBytes() > donor.leastMaxBytes()
+}
+
+// oldestRemovable returns the segment that is displaced next, or nil.
+func (l *Log) oldestRemovable() (oldest *segment) {
+	for _, lane := range append(slices.Clip(l.copies), l.sealed) {
+		if len(lane) > 0 && l.canRemove(lane[0]) && (oldest == nil || lane[0].newest < oldest.newest) {
+			oldest = lane[0]
+		}
+	}
+	return oldest
 }
 
 // canRemove reports whether a segment may be removed. While the open segment has no file, the
 // newest sealed segment must stay. Otherwise the next Open would restart the segment numbers at 1,
 // and positions would decrease.
-func (l *Log) canRemove(s *segment) bool { return l.file != nil || s != l.sealed[len(l.sealed)-1] }
+func (l *Log) canRemove(s *segment) bool {
+	return s.index == nil && (s.isCopy || l.file != nil || s != l.sealed[len(l.sealed)-1])
+}
 
-// remove deletes a segment and then its index. A crash in between is harmless, because Open cleans
-// up orphaned indexes. Reads that have the file open can continue.
+// remove deletes a segment. Reads that have the file open can continue.
 func (l *Log) remove(s *segment) error {
 	s.removed.Store(true)
-	for _, suffix := range []string{recordsSuffix, indexSuffix} {
-		if err := os.Remove(l.path(s.number, suffix)); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			s.removed.Store(false)
+	if err := l.removeFiles(s); err != nil {
+		s.removed.Store(false)
+		return err
+	}
+	l.closeIdleFiles()                               // an open file would keep its space
+	until := min(s.newest, l.opts.Now().UnixMilli()) // a wrong clock must not keep later segments from being copied
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	delete(l.byID, s.id)
+	l.removedUntil = max(l.removedUntil, until)
+	l.historyChanges++
+	if s.isCopy {
+		l.setLane(s.origin, without(l.laneOf(s.origin), s))
+		return nil
+	}
+	l.sealed, l.removedEnd, l.newestSoFar = without(l.sealed, s), newPosition(s.number, s.size), nil
+	return nil
+}
+
+// removeFiles deletes the index first. After a crash in between, Open rebuilds it.
+func (l *Log) removeFiles(s *segment) error {
+	for _, suffix := range []string{indexSuffix, recordsSuffix} {
+		if err := os.Remove(l.pathOf(s, suffix)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
 	}
-	l.closeIdleFiles() // an open file would keep its space
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.sealed = slices.DeleteFunc(slices.Clone(l.sealed), func(other *segment) bool { return other == s })
-	l.removedEnd = newPosition(s.number, s.size)
-	l.removedUntil = max(l.removedUntil, s.newest)
-	l.newestSoFar = nil
 	return nil
 }
 

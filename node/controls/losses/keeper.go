@@ -363,6 +363,16 @@ func (k *Keeper) Origin() *apiv1.OwnDataOrigin {
 	}
 }
 
+// LostAt returns when the node has started without its own data, unless a backup has replaced them. Otherwise it is zero.
+func (k *Keeper) LostAt() int64 {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if i := k.state.Incident; k.state.IsUndecided || i != nil && (i.IsFirstStart || !i.names("answers")) {
+		return 0
+	}
+	return k.state.LostAtMs
+}
+
 // IsUndecided reports whether the node does not know yet if it is new or has lost its data.
 func (k *Keeper) IsUndecided() bool {
 	k.mu.Lock()

@@ -65,7 +65,7 @@ func (s *state) beginRestore(b *staged, node string, nowMs int64) {
 }
 
 func (k *Keeper) restoreAtRegistration(kind *owndata.Kind) {
-	if kind.IsCopied() {
+	if kind.IsCopied() && !kind.IsRestoredClosed {
 		return
 	}
 	for _, b := range k.staged {
@@ -79,7 +79,7 @@ func (k *Keeper) restoreCopiedKinds(known knowledge) {
 	k.staged = slices.DeleteFunc(k.staged, func(b *staged) bool {
 		isComplete := true
 		for _, kind := range k.OwnData.Kinds() {
-			if kind.IsCopied() && (kind.Name != escrowsKind || known.isAnnounced) {
+			if kind.IsCopied() && !kind.IsRestoredClosed && (kind.Name != escrowsKind || known.isAnnounced) {
 				k.restoreKind(b, kind, known)
 			}
 			isComplete = isComplete && !b.has(kind.Name)
@@ -119,7 +119,7 @@ func (k *Keeper) restoreKind(b *staged, kind *owndata.Kind, known knowledge) {
 	}
 	b.tried[kind.Name] = known
 	isComplete, err := kind.Restore(&owndata.Restored{
-		Dir: b.kindDir(kind.Name), MadeAtMs: b.MadeAtMs, KnownUntilMs: k.knownUntil(b.Generation),
+		Dir: b.kindDir(kind.Name), Node: b.Node, MadeAtMs: b.MadeAtMs, KnownUntilMs: k.knownUntil(b.Generation),
 		HasAllContacts: known.hasAllContacts, IsConfirmed: known.isConfirmed,
 	})
 	if err == nil && isComplete {

@@ -1,26 +1,26 @@
-// Package answers records a node's answers to payment checks, and searches for them across all
-// nodes of the institution. It also records the outcomes of payments, such as charged_back. Package
-// decisions defines the record format and searches a single node.
+// Package answers records a node's answers to payment checks and their outcomes, and searches those of all nodes of
+// the institution. Package decisions defines the records, and package copies fetches those of the other nodes.
 //
 // The files are:
 //
-//	open.go          opens the logs in which answers are recorded
-//	service.go       searches all nodes
-//	closedkeys.go    makes the tokens of closed token keys for a search
-//	merchants.go     finds the answers about given payments or a given subject
-//	lateranswers.go  finds payments that were checked again later
-//	peerpayments.go  finds the payments of outcomes at the other nodes
-//	outcomes.go      records outcomes at all nodes
+//	open.go        opens the logs in which answers are recorded
+//	service.go     searches for callers
+//	searches.go    searches for the node's other features
+//	closedkeys.go  makes the tokens of closed token keys for a search
+//	outcomes.go    records outcomes
+//	owndata.go     puts the logs into a backup, and restores them
 package answers
 
 import (
 	"context"
+	"slices"
 
 	"golang.org/x/sync/errgroup"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/sys/system"
 	"github.com/risknet/risknet/node/base/env"
+	"github.com/risknet/risknet/node/history/copies"
 	"github.com/risknet/risknet/node/history/feed"
 	"github.com/risknet/risknet/node/serving"
 	"github.com/risknet/risknet/node/serving/checklog"
@@ -28,20 +28,27 @@ import (
 )
 
 // Service implements the API for decisions, which are the stored answers to checks. A node can
-// serve several institutions, and each sees only its own decisions. A request forwarded to another
-// node therefore includes the caller's institution.
+// serve several institutions, and each sees only its own decisions.
 type Service struct {
 	apiv1.UnimplementedDecisionsServer
 	*env.Env
 	Recorder *decisions.Recorder
 	Archive  *decisions.Archive // nil if this node keeps no decisions
 	Checks   *checklog.Log      // nil if the journal is off
+	Copies   *copies.Keeper
 
-	logs     *decisions.Logs // nil if both Archive and Checks are
-	options  *decisions.Options
-	keys     *serving.Keys
-	feed     apiv1.FeedServer
-	searches sharedSearches
+	// These may be nil, and must be set before Run.
+	// AwaitCounters waits until the velocity counters have all stored checks.
+	AwaitCounters func(context.Context) error
+	// OnUnmatched is told of an outcome that has waited, and fits no payment. The transaction id of a guest is empty.
+	OnUnmatched func(transactionID string) error
+	// LostAt returns when the node has started without its data, or zero.
+	LostAt func() int64
+
+	logs    *decisions.Logs // nil if both Archive and Checks are
+	options *decisions.Options
+	keys    *serving.Keys
+	feed    apiv1.FeedServer
 }
 
 // The checks that await an outcome get a part of the memory. The largest part holds at least 60,000 checks.
@@ -59,7 +66,7 @@ func Open(e *env.Env, checkWritable func() error, keys *serving.Keys) (*Service,
 	}
 	s.options = &decisions.Options{Logger: e.Log, Now: e.Now, TrustedTime: e.TrustedTime, Hold: checkWritable, Journal: s.Checks}
 	s.options.FreeBytes, s.options.Reserve = e.FreeBytes, e.Config.Disk.Reserve
-	s.options.Life = e.Life
+	s.options.Life, s.options.Node, s.options.NodeID = e.Life, e.Config.Name, decisions.NodeIDPrefixOf(e.ID)
 	s.options.UnfinishedBytes = int(min(system.Memory()/unfinishedMemoryDivisor, maxUnfinishedBytes))
 	keepsDecisions := c.AreStored()
 	if keepsDecisions {
@@ -75,17 +82,30 @@ func Open(e *env.Env, checkWritable func() error, keys *serving.Keys) (*Service,
 			return nil, err
 		}
 	}
+	s.Copies = copies.New(e, s.copiedLogs()...)
 	s.feed = feed.Off{Err: ErrDecisionsOff}
 	if keepsDecisions {
 		s.Archive = decisions.NewArchive(s.logs, e.Config.Name, func() int64 { return e.Now().UnixMilli() }, serving.ContainsPersonalIdentifier)
-		s.feed = feed.New(e, s.logs, s.Archive)
+		s.Archive.Siblings = s.Copies
+		s.feed = feed.New(e, s.logs, s.Archive, s.Copies.IsStarting)
 	}
 	// c.Allowed is the maximum number of "allow" answers that are stored per second.
-	s.Recorder = decisions.NewRecorder(decisions.NodeIDPrefixOf(e.ID), s.logs, c.Allowed)
+	s.Recorder = decisions.NewRecorder(s.options.NodeID, s.logs, c.Allowed)
 	return s, nil
 }
 
-// Run writes new answers to disk until the context ends.
+func (s *Service) copiedLogs() []copies.Log {
+	if s.logs == nil {
+		return nil
+	}
+	logs := []copies.Log{
+		{Name: "allowed", Log: s.logs.Allowed}, {Name: "advised", Log: s.logs.Advised},
+		{Name: "outcomes", Log: s.logs.Outcomes}, {Name: "findings", Log: s.logs.Findings},
+	}
+	return slices.DeleteFunc(logs, func(log copies.Log) bool { return log.Log == nil })
+}
+
+// Run writes new answers to disk, and copies those of the siblings, until the context ends.
 func (s *Service) Run(ctx context.Context) error {
 	if s.logs == nil {
 		return nil
@@ -93,6 +113,10 @@ func (s *Service) Run(ctx context.Context) error {
 	group, ctx := errgroup.WithContext(ctx)
 	group.Go(func() error { return s.logs.Run(ctx) })
 	group.Go(func() error { return s.Recorder.RecordGaps(ctx, s.Now) })
+	group.Go(func() error { return s.Copies.Run(ctx) })
+	if s.Archive != nil {
+		group.Go(func() error { return s.applyOutcomes(ctx) })
+	}
 	return group.Wait()
 }
 

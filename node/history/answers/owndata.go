@@ -1,6 +1,7 @@
 package answers
 
 import (
+	"cmp"
 	"errors"
 	"io"
 	"io/fs"
@@ -13,29 +14,29 @@ import (
 	"github.com/risknet/risknet/node/base/recordlog"
 )
 
-// register declares the logs as kinds of own data, before they are opened. They are not copied, because
-// a search asks all nodes of the institution.
+// register declares the logs as kinds of own data, before they are opened.
 func (s *Service) register(keepsDecisions bool) {
-	s.registerLogs("answers", "advised", "allowed")
+	copied := &owndata.CopyStep{Name: "history"}
+	s.registerLogs("answers", copied, "advised", "allowed")
 	if !keepsDecisions {
 		return
 	}
-	s.registerLogs("outcomes", "outcomes")
-	s.registerLogs("findings", "findings") // a restore may postpone the outcomes, but not these
-	s.registerLogs("questions", "questions")
+	s.registerLogs("outcomes", copied, "outcomes")
+	s.registerLogs("findings", copied, "findings") // a restore may postpone the outcomes, but not these
+	s.registerLogs("questions", nil, "questions")
 	s.OwnData.Register(owndata.Kind{
 		Name: "noise-secret", Files: []string{"decisions/" + secretFile}, IsAuxiliary: true,
 		Save: s.snapshotSecret, Restore: s.restoreSecret,
 	})
 }
 
-func (s *Service) registerLogs(kind string, logs ...string) {
+func (s *Service) registerLogs(kind string, copied *owndata.CopyStep, logs ...string) {
 	var files []string
 	for _, log := range logs {
 		files = append(files, "decisions/"+log, "decisions/"+log+".*")
 	}
 	s.OwnData.Register(owndata.Kind{
-		Name: kind, Files: files,
+		Name: kind, Files: files, Copy: copied, IsRestoredClosed: true,
 		Save:    func() (owndata.Snapshot, error) { return s.snapshot(logs) },
 		Restore: func(from *owndata.Restored) (bool, error) { return true, s.restore(from, logs) },
 	})
@@ -84,7 +85,7 @@ func historyStream(name string, log *recordlog.Log) owndata.Stream {
 func (s *Service) restore(from *owndata.Restored, names []string) error {
 	for _, name := range names {
 		options := s.options.LogOptions(name)
-		if err := recordlog.Restore(filepath.Join(from.Dir, name), s.path(name), from.MadeAtMs, options); err != nil {
+		if err := recordlog.Restore(filepath.Join(from.Dir, name), s.path(name), cmp.Or(from.Node, s.Config.Name), from.MadeAtMs, options); err != nil {
 			return err
 		}
 	}

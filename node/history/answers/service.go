@@ -5,22 +5,22 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
-	"sync/atomic"
-	"time"
 
-	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/risknet/risknet/api/rpcerror"
+	"github.com/risknet/risknet/api/stored"
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/node/base/env"
 	"github.com/risknet/risknet/node/base/wire"
+	"github.com/risknet/risknet/node/history/copies"
 	"github.com/risknet/risknet/node/serving/decisions"
 	"github.com/risknet/risknet/risk"
 )
@@ -29,29 +29,23 @@ import (
 // answers to checks.
 var ErrDecisionsOff = rpcerror.Errorf(problem.WrongState, "this node keeps no decisions; set decisions.keep and decisions.bytes in node.yaml")
 
-// Requester describes the caller of a Service method, and what that caller may see. The method
-// [Service.IdentifyRequester] returns it.
-type Requester struct {
-	Institution  string // the caller sees only decisions of this institution
-	OnlyThisNode bool   // do not ask other nodes
-	IsNode       bool   // the caller is another node, not a user
-}
+// errOldSibling makes a node of v0.10.0 treat this one as down. It would add this node's results to its own.
+var errOldSibling = status.Error(codes.Unavailable, "this node answers no searches of other nodes; upgrade the calling node")
 
-// IdentifyRequester identifies and authorizes the caller. Only a node may pass an institution other than its
-// own.
-func (s *Service) IdentifyRequester(ctx context.Context, institution string, onlyThisNode bool) (Requester, error) {
+// Authorize returns the caller's institution, whose decisions alone it may see. named is the one in the request.
+func (s *Service) Authorize(ctx context.Context, named string) (institution string, err error) {
 	caller := s.Caller(ctx)
 	if caller.Role == identity.RoleNode {
-		return Requester{cmp.Or(institution, caller.Institution), true, true}, nil
+		return "", errOldSibling
 	}
-	if institution != "" && institution != caller.Institution {
-		return Requester{}, rpcerror.Errorf(problem.Forbidden, "institution: you can see only the decisions of %s; omit this field", caller.Institution)
+	if named != "" && named != caller.Institution {
+		return "", rpcerror.Errorf(problem.Forbidden, "institution: you can see only the decisions of %s; omit this field", caller.Institution)
 	}
-	return Requester{caller.Institution, onlyThisNode, false}, nil
+	return caller.Institution, nil
 }
 
 func (s *Service) GetDecision(ctx context.Context, req *apiv1.GetDecisionRequest) (*apiv1.Decision, error) {
-	caller, err := s.IdentifyRequester(ctx, req.Institution, req.ThisNode)
+	institution, err := s.Authorize(ctx, req.Institution)
 	if err != nil {
 		return nil, err
 	}
@@ -59,42 +53,46 @@ func (s *Service) GetDecision(ctx context.Context, req *apiv1.GetDecisionRequest
 	if err = cmp.Or(wire.KnownFieldsOnly(req), err); err != nil {
 		return nil, rpcerror.From(err, problem.Invalid)
 	}
-	localErr := ErrDecisionsOff
-	if s.Archive != nil {
-		d, err := s.Archive.Get(ctx, id, caller.Institution)
-		if localErr = LookupError(err); status.Code(localErr) != codes.NotFound {
-			wire.AddChinese(d.GetAnswer())
-			return d, localErr
+	if s.Archive == nil {
+		return nil, ErrDecisionsOff
+	}
+	s.Copies.CatchUp(ctx)
+	d, err := s.Archive.Get(ctx, id, institution)
+	if notFound, ok := errors.AsType[*decisions.NotFoundError](err); ok {
+		return nil, s.explainMissing(id, notFound)
+	}
+	wire.AddChinese(d.GetAnswer())
+	return d, LookupError(err)
+}
+
+// explainMissing adds to an error that the history lacks the time of a decision, if it does.
+func (s *Service) explainMissing(id decisions.ID, notFound *decisions.NotFoundError) error {
+	const clockSkew = 5_000
+	coverage := s.coverage(id.Time(), id.Time()+clockSkew)
+	absent := coverage.Uncopied
+	for _, m := range coverage.Missing {
+		if m.SilentNode == "" {
+			return LookupError(notFound.With(stored.DescribeMissing(m, apiv1.FormatMillis)))
 		}
+		absent = append(absent, m.SilentNode)
 	}
-	if caller.OnlyThisNode || id.Node() == decisions.NodeIDPrefixOf(s.ID) {
-		return nil, localErr
+	if len(absent) > 0 && id.Node() != s.options.NodeID {
+		return rpcerror.Errorf(problem.NotNow, "this decision may be stored on %s, which cannot be reached now; try again later", strings.Join(absent, ", "))
 	}
-	siblings, err := s.Siblings()
-	if err != nil {
-		return nil, err
+	return LookupError(notFound)
+}
+
+// coverage is [copies.Keeper.Coverage], with the time before a lost disk if nothing has come back.
+func (s *Service) coverage(from, to int64) copies.Coverage {
+	c := s.Copies.Coverage(from, to)
+	if s.LostAt == nil || !s.Copies.IsAlone() {
+		return c
 	}
-	if i := slices.IndexFunc(siblings, func(n *risk.NodeRecord) bool { return decisions.NodeIDPrefixOf(n.Node) == id.Node() }); i >= 0 {
-		siblings = siblings[i : i+1]
+	oldest := s.Archive.OldestTime()
+	if lostAt := s.LostAt(); lostAt > max(from, s.logs.Advised.ExpiredBefore()) && oldest >= lostAt {
+		c.Missing = slices.Insert(c.Missing, 0, &apiv1.MissingHistory{ToMs: lostAt})
 	}
-	var notFound atomic.Pointer[error] // a NotFound error from another node
-	responses, unreachable, err := callNodes(ctx, s, siblings, func(ctx context.Context, c apiv1.DecisionsClient) (*apiv1.Decision, error) {
-		d, err := c.GetDecision(ctx, &apiv1.GetDecisionRequest{Id: id.String(), ThisNode: true, Institution: caller.Institution})
-		if status.Code(err) == codes.NotFound {
-			notFound.Store(&err)
-		}
-		return d, err
-	})
-	switch {
-	case len(responses) > 0:
-		return responses[0], nil
-	case len(unreachable) > 0:
-		return nil, rpcerror.Errorf(problem.NotNow, "this decision may be stored on %s, which cannot be reached now; try again later", strings.Join(unreachable, ", "))
-	}
-	if notFoundErr := notFound.Load(); notFoundErr != nil {
-		localErr = *notFoundErr
-	}
-	return nil, cmp.Or(err, localErr)
+	return c
 }
 
 // LookupError converts an error of [decisions.Archive] to a gRPC error.
@@ -109,7 +107,7 @@ func LookupError(err error) error {
 }
 
 func (s *Service) ListDecisions(ctx context.Context, req *apiv1.ListDecisionsRequest) (*apiv1.ListDecisionsResponse, error) {
-	caller, err := s.IdentifyRequester(ctx, req.Institution, req.ThisNode)
+	institution, err := s.Authorize(ctx, req.Institution)
 	if err != nil {
 		return nil, err
 	}
@@ -117,42 +115,31 @@ func (s *Service) ListDecisions(ctx context.Context, req *apiv1.ListDecisionsReq
 	if err := s.validateAndTokenize(ctx, req); err != nil {
 		return nil, err
 	}
-	filter, err := decisions.ParseFilter(req, caller.Institution)
+	filter, err := decisions.ParseFilter(req, institution)
 	if err != nil {
 		return nil, rpcerror.From(err, problem.Invalid)
 	}
-	var pages []*apiv1.ListDecisionsResponse
-	if s.Archive != nil {
-		page, err := s.Archive.List(ctx, filter)
-		if err != nil {
-			return nil, LookupError(err)
-		}
-		pages = append(pages, page)
-	}
-	if !caller.OnlyThisNode {
-		siblings, err := s.Siblings()
-		if err != nil {
-			return nil, err
-		}
-		req.ThisNode, req.Institution = true, caller.Institution
-		siblingPages, unreachable, err := callNodes(ctx, s, siblings, func(ctx context.Context, c apiv1.DecisionsClient) (*apiv1.ListDecisionsResponse, error) {
-			return c.ListDecisions(ctx, req)
-		})
-		if err != nil {
-			return nil, err
-		}
-		if pages = append(pages, siblingPages...); len(unreachable) > 0 {
-			pages = append(pages, &apiv1.ListDecisionsResponse{Unreachable: unreachable})
-		}
-	}
-	if len(pages) == 0 {
+	if s.Archive == nil {
 		return nil, ErrDecisionsOff
 	}
-	merged := decisions.MergePages(pages, decisions.Limit(req))
-	for _, d := range merged.Decisions {
+	if req.After == "" {
+		s.Copies.CatchUp(ctx)
+	}
+	coverage := s.coverage(req.FromMs, cmp.Or(req.ToMs, math.MaxInt64))
+	page, err := s.Archive.List(ctx, filter)
+	if err != nil {
+		return nil, LookupError(err)
+	}
+	page.Unreachable, page.Missing = coverage.Uncopied, coverage.Missing
+	for _, m := range page.Missing {
+		if m.SilentNode != "" && s.Archive.MayLackFindings(filter) { // so that no fraud is reported that was taken back
+			page.Unreachable = append(page.Unreachable, m.SilentNode)
+		}
+	}
+	for _, d := range page.Decisions {
 		wire.AddChinese(d.Answer)
 	}
-	return merged, nil
+	return page, nil
 }
 
 // validateAndTokenize rejects unknown fields and replaces the request's identifier with its keyed
@@ -187,37 +174,4 @@ func (s *Service) replaceWithTokens(ctx context.Context, subject *apiv1.Subject)
 		subject.Tokens = append(subject.Tokens, &apiv1.AskedToken{Epoch: uint32(t.Epoch), Token: t.Token[:]})
 	}
 	return nil
-}
-
-// SiblingTimeout is how long a call waits for the institution's other nodes.
-const SiblingTimeout = 2 * time.Second
-
-// callNodes calls other nodes concurrently. It returns their responses and the names of the
-// unreachable nodes. It skips nodes that store no decisions, or lack the requested decision.
-func callNodes[Out any](ctx context.Context, s *Service, siblings []*risk.NodeRecord, call func(context.Context, apiv1.DecisionsClient) (Out, error)) (responses []Out, unreachable []string, err error) {
-	return callConns(ctx, s, siblings, func(ctx context.Context, conn grpc.ClientConnInterface) (Out, error) {
-		return call(ctx, apiv1.NewDecisionsClient(conn))
-	})
-}
-
-func callConns[Out any](ctx context.Context, s *Service, siblings []*risk.NodeRecord, call func(context.Context, grpc.ClientConnInterface) (Out, error)) (responses []Out, unreachable []string, err error) {
-	timeout := SiblingTimeout
-	if deadline, ok := ctx.Deadline(); ok { // leave time to return partial results
-		timeout = min(timeout, time.Until(deadline)*3/4)
-	}
-	ctx, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
-	results, errs := env.CallEach(s.Env, siblings, func(conn grpc.ClientConnInterface) (Out, error) { return call(ctx, conn) })
-	for i, callErr := range errs {
-		switch status.Code(callErr) {
-		case codes.OK:
-			responses = append(responses, results[i])
-		case codes.NotFound, codes.FailedPrecondition:
-		case codes.InvalidArgument, codes.PermissionDenied:
-			err = cmp.Or(err, callErr)
-		default:
-			unreachable = append(unreachable, siblings[i].Name)
-		}
-	}
-	return responses, unreachable, err
 }

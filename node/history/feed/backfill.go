@@ -40,7 +40,7 @@ func (s *Service) backfillAfter(before recordlog.Cursor, read *recordlog.Page) b
 // readBackfill adds a page of the findings in b, and resets b after the last.
 func (s *Service) readBackfill(ctx context.Context, p *page, b *backfill) error {
 	_ = s.findings.Sync() // the log raises an alarm, and its older records can still be read
-	read, err := s.findings.Follow(b.Next, pageBytes, func(timeMillis int64, record []byte) error {
+	read, err := s.findings.Follow(p.response.Node, b.Next, pageBytes, func(timeMillis int64, record []byte) error {
 		o, institution := checklog.ReadOutcome(record)
 		if o == nil || timeMillis < b.From || timeMillis > b.To {
 			return nil

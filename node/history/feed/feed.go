@@ -1,14 +1,16 @@
-// Package feed gives an institution the decisions and outcomes in a node's logs, oldest first, from a cursor. The
+// Package feed gives an institution the decisions and outcomes that one of its nodes has recorded, oldest first, from a cursor. The
 // node keeps nothing about a reader between two calls.
 //
 // A reader therefore cannot delay a check, or the removal of old records. The feed returns only synced
 // records. Otherwise a cursor could point past the end of the log after a power failure.
 //
 // A cursor names a position and a run of the log, from one start of the node to the next stop. After a
-// restore, the log does not know that run, and positions the cursor by its timestamp.
+// restore, the log does not know that run, and finds the cursor's segment by its number and timestamp. So does a
+// sibling that serves its copy.
 package feed
 
 import (
+	"cmp"
 	"context"
 	"math"
 
@@ -35,16 +37,18 @@ const outcomesLog = 2 // in logNames
 // Service implements the API of the feed.
 type Service struct {
 	apiv1.UnimplementedFeedServer
-	env      *env.Env
-	logs     [len(logNames)]*recordlog.Log
-	findings *recordlog.Log
-	archive  *decisions.Archive
-	slot     chan struct{} // one page at a time, so that readers take at most one core
+	env        *env.Env
+	logs       [len(logNames)]*recordlog.Log
+	findings   *recordlog.Log
+	archive    *decisions.Archive
+	isStarting func() bool
+	slot       chan struct{} // one page at a time, so that readers take at most one core
 }
 
-// New returns the feed of a node that keeps decisions.
-func New(e *env.Env, logs *decisions.Logs, archive *decisions.Archive) *Service {
-	s := &Service{env: e, findings: logs.Findings, archive: archive, slot: make(chan struct{}, 1)}
+// New returns the feed of a node that keeps decisions. isStarting reports whether the node has yet to learn if a
+// sibling has earlier records of it.
+func New(e *env.Env, logs *decisions.Logs, archive *decisions.Archive, isStarting func() bool) *Service {
+	s := &Service{env: e, findings: logs.Findings, archive: archive, isStarting: isStarting, slot: make(chan struct{}, 1)}
 	s.logs = [...]*recordlog.Log{logs.Allowed, logs.Advised, logs.Outcomes}
 	return s
 }
@@ -54,7 +58,7 @@ func (s *Service) ReadFeed(ctx context.Context, req *apiv1.ReadFeedRequest) (*ap
 	if err := wire.KnownFieldsOnly(req); err != nil {
 		return nil, rpcerror.From(err, problem.Invalid)
 	}
-	node := s.env.Config.Name
+	node := cmp.Or(req.Origin, s.env.Config.Name)
 	place, err := parseCursor(req.Cursor, node)
 	if err != nil {
 		return nil, rpcerror.From(err, problem.Invalid)
@@ -68,9 +72,13 @@ func (s *Service) ReadFeed(ctx context.Context, req *apiv1.ReadFeedRequest) (*ap
 	p := newPage(node, s.env.Caller(ctx).Institution, s.archive)
 	response := p.response
 	response.NowMs, response.CompleteUntilMs = s.env.Now().UnixMilli(), math.MaxInt64
-	if place.backfill.isActive() {
+	response.Origins = s.archive.Origins()[1:]
+	switch {
+	case s.isStarting():
+		response.CompleteUntilMs = 0
+	case place.backfill.isActive():
 		err = s.readBackfill(ctx, p, &place.backfill)
-	} else {
+	default:
 		err = s.readLogs(ctx, p, &place)
 	}
 	if err != nil {
@@ -93,7 +101,7 @@ func (s *Service) ReadFeed(ctx context.Context, req *apiv1.ReadFeedRequest) (*ap
 func (s *Service) readLogs(ctx context.Context, p *page, place *cursor) error {
 	for i, log := range s.logs {
 		p.logName = logNames[i]
-		read, err := log.Follow(place.logs[i], pageBytes, func(timeMillis int64, record []byte) error {
+		read, err := log.Follow(p.response.Node, place.logs[i], pageBytes, func(timeMillis int64, record []byte) error {
 			return p.addRecord(ctx, timeMillis, record)
 		})
 		if err != nil {

@@ -116,20 +116,19 @@ func (k *Keeper) fillBuiltIns(ctx context.Context, programs []*rules.Program, gr
 	areAllCounting := k.awaitCounting(ctx, slices.Collect(maps.Keys(group)))
 	started, job := k.now(), trials.Replay{From: never, To: never}
 	k.mu.Lock()
-	nodes := len(k.nodes)
 	for _, s := range group {
 		job.From = min(job.From, s.firstNeeded(started))
 		job.IsAwaited = job.IsAwaited || s.isLost()
 	}
-	job.IsUrgent = job.IsAwaited && nodes == 1
+	job.IsUrgent = job.IsAwaited && len(k.nodes) == 1
 	k.mu.Unlock()
-	var done int
+	var isAnyDown bool
 	history, err := k.Histories.OpenHistory(ctx, job.From)
 	if err == nil {
 		job.OutcomesFrom, job.Into = job.From, k.checker.NewBuiltInRefill(rulesReading(programs, group), history.Now)
 		job.OnProgress = func(percent uint32) error { return k.noteBuiltInProgress(group, percent) }
-		read, replayErr := history.Replay(ctx, job)
-		done, err = len(read), replayErr
+		err = history.Replay(ctx, job)
+		isAnyDown = slices.Min(slices.Collect(maps.Values(history.ReadUntil))) != never
 	}
 	k.mu.Lock()
 	for _, s := range group {
@@ -139,7 +138,7 @@ func (k *Keeper) fillBuiltIns(ctx context.Context, programs []*rules.Program, gr
 		}
 		s.percent.Store(100)
 		s.MergedAt, s.RepeatFrom = k.now(), 0
-		if done < nodes || !areAllCounting {
+		if isAnyDown || !areAllCounting {
 			s.RepeatFrom = max(wholeHistory, job.From)
 		}
 		if !s.isFilled(started) {

@@ -67,9 +67,8 @@ func (k *Keeper) countAgain(ctx context.Context, programs []*rules.Program, from
 	if !refill.Needed().Any {
 		return nil
 	}
-	_, err = history.Replay(ctx, trials.Replay{
+	return history.Replay(ctx, trials.Replay{
 		Into: refill, From: from, To: never, OutcomesFrom: from - day, IsAwaited: true,
 		OnProgress: func(uint32) error { return nil },
 	})
-	return err
 }

@@ -15,6 +15,6 @@
 //   - memory.go: keeps them within their memory, and retries a counter that did not fit
 //   - status.go: the progress, and the alarm
 //
-// Renaming a declared counter keeps its contents. A node that is down delays no rule: its decisions are added
-// when it returns, and until then responses have a note.
+// Renaming a declared counter keeps its contents. A node that is down delays no rule: the copies have its
+// decisions so far. Any later ones are added when it returns, and until then responses have a note.
 package fills

@@ -43,15 +43,26 @@ func (k *Keeper) live(c *counter, node risk.ID) (since, until int64, isUp bool) 
 	return since, until, isUp
 }
 
-// gapsOf returns the gaps of a counter at the nodes that answer. The caller holds k.mu.
+// gapsOf returns the gaps of a counter that the stored history can close. The caller holds k.mu.
 func (k *Keeper) gapsOf(c *counter) map[risk.ID]gap {
 	gaps := map[risk.ID]gap{}
 	for node, until := range c.until {
-		if since, _, isUp := k.live(c, node); isUp && until < since {
+		since, _, isUp := k.live(c, node)
+		copiedUntil := k.copiedUntil(node)
+		isReadable := isUp && copiedUntil == never || copiedUntil != never && until+margin < copiedUntil && !slices.Contains(c.followed, node)
+		if isReadable && until < since {
 			gaps[node] = gap{max(until, firstNeeded(&c.definition.Window, k.now())), since}
 		}
 	}
 	return gaps
+}
+
+// copiedUntil returns the time up to which the history has a node's checks. It is never if the node answers.
+func (k *Keeper) copiedUntil(node risk.ID) int64 {
+	if name, isSibling := k.names[node]; isSibling {
+		return k.Histories.CopiedUntil(name)
+	}
+	return never
 }
 
 // advance notes what a counter has got live, and returns the start of its first gap. The caller holds k.mu.
@@ -83,7 +94,7 @@ func (k *Keeper) follow(c *counter) {
 		if isUp && until >= since-margin && !slices.Contains(c.followed, node) {
 			c.followed = append(c.followed, node)
 		}
-		lacksNode = lacksNode || !isUp && !slices.Contains(c.followed, node)
+		lacksNode = lacksNode || (!isUp || k.copiedUntil(node) != never) && !slices.Contains(c.followed, node)
 	}
 	c.SetLacksNode(lacksNode)
 }

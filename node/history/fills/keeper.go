@@ -62,8 +62,9 @@ type Keeper struct {
 	counters map[uint64]*counter
 	series   map[string]*series // nil until a node without a manifest has started
 	siblings map[risk.ID]siblingCounters
-	nodes    []risk.ID // this one first
-	written  []byte    // the manifest on disk
+	nodes    []risk.ID          // this one first
+	names    map[risk.ID]string // of the siblings
+	written  []byte             // the manifest on disk
 	recount  recount
 
 	isRestored bool // see restoredName
@@ -183,9 +184,9 @@ func (k *Keeper) step(ctx context.Context, view *check.View, hasRules bool) {
 	programs := view.RulePrograms(k.now())
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.nodes = []risk.ID{k.env.ID}
+	k.nodes, k.names = []risk.ID{k.env.ID}, map[risk.ID]string{}
 	for _, record := range records {
-		k.nodes = append(k.nodes, record.Node)
+		k.nodes, k.names[record.Node] = append(k.nodes, record.Node), record.Name
 	}
 	k.followDeclared(programs, hasRules)
 	if hasRules {

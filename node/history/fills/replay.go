@@ -180,9 +180,10 @@ func (k *Keeper) replayGaps(ctx context.Context, group []*counter) error {
 		}
 	}
 	job.OnProgress = func(percent uint32) error { return k.noteProgress(group, percent) }
-	done, err := history.Replay(ctx, job)
-	for _, node := range done {
-		reached[node] = started
+	if err = history.Replay(ctx, job); err == nil {
+		for node, until := range history.ReadUntil {
+			reached[node] = max(reached[node], until)
+		}
 	}
 	k.mu.Lock()
 	defer k.mu.Unlock()

@@ -2,16 +2,15 @@
 // the list's entries appeared in the institution's own recent payments. An unusually high count
 // suggests that the list contains legitimate merchants by mistake.
 //
-//   - imports.go: searches the journals of past checks on all of the institution's nodes
+//   - imports.go: searches the journal of past checks
 //   - shares.go: compares an import with earlier imports of the same list
 package imports
 
 import (
 	"context"
+	"math"
 	"slices"
 	"time"
-
-	"google.golang.org/grpc"
 
 	"github.com/risknet/risknet/api/rpcerror"
 	apiv1 "github.com/risknet/risknet/api/v1"
@@ -19,6 +18,7 @@ import (
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/node/base/env"
 	"github.com/risknet/risknet/node/base/shared"
+	"github.com/risknet/risknet/node/history/copies"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
 )
@@ -39,6 +39,8 @@ type Service struct {
 	apiv1.UnimplementedImportsServer
 	*env.Env
 	journal Journal
+	// Copies fetches the checks of the node's siblings. It must be set before the first call.
+	Copies  *copies.Keeper
 	state   State
 	checker *check.Checker
 	lists   *shared.Set // recent imports, by list name
@@ -54,8 +56,6 @@ const (
 	tokenSize = len(risk.Token{})
 	// maxTokens is the maximum number of tokens in a request.
 	maxTokens = 1 << 16
-	// siblingTimeout is how long FindPaid waits for another node of the institution.
-	siblingTimeout = 10 * time.Second
 )
 
 // FindPaid reports which tokens appeared in recent payments at any of the institution's nodes.
@@ -64,26 +64,12 @@ func (s *Service) FindPaid(ctx context.Context, req *apiv1.FindPaidRequest) (*ap
 	if err != nil {
 		return nil, err
 	}
+	s.Copies.CatchUp(ctx)
 	resp, err := s.findLocally(kind, tokens)
-	if err != nil || req.Alone { // Alone: do not ask the other nodes
-		return resp, err
-	}
-	siblings, err := s.Siblings()
 	if err != nil {
 		return nil, err
 	}
-	responses, errs := env.CallEach(s.Env, siblings, func(conn grpc.ClientConnInterface) (*apiv1.FindPaidResponse, error) {
-		ctx, cancel := context.WithTimeout(ctx, siblingTimeout)
-		defer cancel()
-		return apiv1.NewImportsClient(conn).FindPaid(ctx, &apiv1.FindPaidRequest{Kind: req.Kind, Tokens: req.Tokens, Alone: true})
-	})
-	for i, siblingResp := range responses {
-		if errs[i] != nil {
-			resp.Silent = append(resp.Silent, siblings[i].Name) // nodes that did not answer
-			continue
-		}
-		mergeResponse(resp, siblingResp)
-	}
+	resp.Silent = s.Copies.Coverage(0, math.MaxInt64).Uncopied
 	resp.Listed, err = s.findListed(req.Reporter, kind, tokens, resp.Paid)
 	return resp, err
 }
@@ -130,18 +116,6 @@ func (s *Service) nodeName() string {
 	return s.ID.String()
 }
 
-func mergeResponse(dst, src *apiv1.FindPaidResponse) {
-	if len(src.Paid) > 0 {
-		dst.Paid = append(dst.Paid, src.Paid...)
-		slices.Sort(dst.Paid)
-		dst.Paid = slices.Compact(dst.Paid)
-	}
-	if src.SinceMs != 0 && (dst.SinceMs == 0 || src.SinceMs < dst.SinceMs) {
-		dst.SinceMs = src.SinceMs
-	}
-	dst.WithoutJournal = append(dst.WithoutJournal, src.WithoutJournal...)
-}
-
 // findListed returns the indexes of the tokens already listed by reporter. It considers
 // only the given indexes, and only listings that can stop payments.
 func (s *Service) findListed(reporter string, kind risk.Kind, tokens []risk.Token, indexes []uint32) (listed []uint32, err error) {
@@ -156,9 +130,6 @@ func (s *Service) findListed(reporter string, kind risk.Kind, tokens []risk.Toke
 	now := max(s.Now().UnixMilli(), view.Time)
 	reader := s.state.Reader()
 	for _, index := range indexes {
-		if int(index) >= len(tokens) { // invalid index from another node
-			continue
-		}
 		listings, _, err := reader.StandingAt(view.Version, kind, tokens[index], now)
 		if err != nil {
 			return nil, env.InternalError(err)

@@ -11,6 +11,7 @@
 //   - rotation.go, pairing.go: connect the payments from before a key rotation to newer tokens
 //   - replacements.go, moves.go: follow the listings that have moved to a new token
 //   - ownblocks.go: raises alerts about the institution's private lists and exceptions
+//   - copies.go: examines the checks that are copied from siblings
 //   - pace.go: throttles the search during bulk imports
 //   - stopped.go: re-evaluates stopped payments after a rule change
 //   - paid.go: finds the subjects of earlier payments

@@ -60,14 +60,17 @@ func (e *noteExaminer) examine(note *store.PaymentNote) ([]store.Alert, bool) {
 	if note.Purpose == risk.PurposeOnboarding {
 		alerts = slices.DeleteFunc(alerts, e.keeper.concernsOnlyOnboarding)
 	}
-	for i := range alerts {
-		e.keeper.completeAlert(&alerts[i], now)
+	var raised []store.Alert
+	for _, alert := range alerts {
+		if changedAt := e.keeper.completeAlert(&alert, now); !e.keeper.wasRaisedElsewhere(note, changedAt) {
+			raised = append(raised, alert)
+		}
 	}
 	note.Told, note.Size = slices.Clone(e.current), e.verdict.Head.Size
 	if e.block.Advice != 0 {
 		note.Told = append(note.Told, e.block)
 	}
-	return append(alerts, e.compareOwnBlocks(note, now)...), true
+	return append(raised, e.compareOwnBlocks(note, now)...), true
 }
 
 // examineWithPairs is like examine, but first adds the newer tokens from e.pairing. The note stores them, so its
@@ -140,19 +143,20 @@ func (k *Keeper) concernsOnlyOnboarding(a store.Alert) bool {
 }
 
 // completeAlert adds the listing's token and, for a lifted listing, the cause. The alert is useful
-// without them, so errors are only logged.
-func (k *Keeper) completeAlert(a *store.Alert, now int64) {
+// without them, so errors are only logged. It returns when the listing has last changed or taken effect.
+func (k *Keeper) completeAlert(a *store.Alert, now int64) (changedAt int64) {
 	listing, err := k.state.Reader().ByID(k.checker.Load().Version, a.Listing)
 	if err != nil {
 		k.Log.Warn("failed to read a listing; its alert will omit the token and cause", "listing", a.Listing.String(), "error", err)
 	}
 	if err != nil || listing == nil {
-		return
+		return now
 	}
 	a.Epoch, a.Token = listing.Body.Epoch, listing.Body.Token
 	if a.What == store.Lifted {
 		a.Cause = store.CauseOf(&listing.Listing, now)
 	}
+	return max(listing.Listing.ChangedAt, listing.Body.Effective)
 }
 
 // mergeListingsOfCase merges the elements of listings that are in the same case as the given id.

@@ -38,6 +38,7 @@ type Keeper struct {
 	backlog  backlog
 	moved    movedListings
 	pairScan pairScan
+	copies   copyWatch
 	// blocksView has the own blocks that the backlog covers. Only maintain uses it.
 	blocksView *check.View
 	// reviewMu is held while notes are examined and changed, which can take several transactions.
@@ -81,7 +82,13 @@ func (k *Keeper) UseLog(checks *checklog.Log) error {
 	if k == nil {
 		return nil
 	}
-	k.checks = checks
+	k.checks, checks.OnCopy = checks, k.noteCopy
+	if err := k.beginWatching(); err != nil {
+		return err
+	}
+	if checks.MayHaveUnseenCopies() {
+		k.backlog.add(0, true)
+	}
 	if k.journal.Forgotten() != 0 {
 		return nil
 	}
@@ -159,6 +166,9 @@ func (k *Keeper) maintain(ctx context.Context) {
 	schedule := loop.Schedule{Pause: idlePause, WaitFirst: true}
 	for range schedule.Rounds(ctx) {
 		k.followOwnBlocks()
+		if k.areOldCopiesDue() {
+			k.backlog.add(0, false)
+		}
 		before := k.journal.Stats()
 		if err := k.expire(); err != nil {
 			k.Log.Error("alarm", "error", err)
@@ -190,7 +200,7 @@ func (k *Keeper) Flush() error {
 		return nil
 	}
 	hasDeferredAlerts := len(k.moved.deferred(k.expiredBefore())) > 0
-	if (k.backlog.hasLateChecks() || hasDeferredAlerts) && k.writeError() == nil {
+	if (k.backlog.hasLateChecks() || hasDeferredAlerts || k.copies.oldCopiedAt.Load() != 0) && k.writeError() == nil {
 		return k.journal.SetCursor(0) // the next start searches everything
 	}
 	return nil

@@ -24,6 +24,7 @@ func (k *Keeper) followOwnBlocks() {
 	}
 	k.blocksView = view
 	if len(changes) > 0 {
+		k.copies.blocksChangedAt.Store(k.Now().UnixMilli())
 		k.backlog.add(0, len(changes) > maxBacklog, changes)
 	}
 }
@@ -62,6 +63,14 @@ func (e *noteExaminer) hasOwnBlock(subject int) bool {
 	})
 }
 
+func (e *noteExaminer) ownBlockSince(subject int) (since int64) {
+	view, now := e.keeper.checker.Load(), e.keeper.Now().UnixMilli()
+	for _, lookup := range e.query.Subjects[subject].Asked {
+		since = max(since, view.OwnBlockSince(check.Key{Kind: lookup.Kind, Token: lookup.Token}, now))
+	}
+	return since
+}
+
 // canTellEndOf is false if the node may have lost a block, or if the block may have moved to a newer token key.
 func (e *noteExaminer) canTellEndOf(block store.NotifiedListing) bool {
 	_, newest, err := e.keeper.openEpochs()
@@ -80,6 +89,9 @@ func (e *noteExaminer) compareOwnBlocks(note *store.PaymentNote, now int64) []st
 		return nil
 	case told.Expires != 0:
 		change = store.Escalated
+	}
+	if change == store.Listed && e.keeper.wasRaisedElsewhere(note, e.ownBlockSince(int(block.Subject))) {
+		return nil
 	}
 	alert := e.newAlert(note, change, &block, now)
 	if lookups := e.query.Subjects[block.Subject].Asked; len(lookups) > 0 {

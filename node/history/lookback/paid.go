@@ -10,7 +10,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// maxPaidSearch is the time after which FindPaid leaves out older checks. A sibling waits twice as long.
+// maxPaidSearch is the time after which FindPaid leaves out older checks.
 const maxPaidSearch = 5 * time.Second
 
 // FindPaid looks up tokens, which are hashed identifiers, in the journal of past checks. It returns

@@ -148,7 +148,8 @@ func (k *Keeper) searchChanges(ctx context.Context) {
 		}
 		keys, examineAll, size := k.backlog.take()
 		err := k.search(ctx, keys, examineAll, size)
-		if err == nil && cause == loop.Due && !examineAll {
+		if err == nil && (cause == loop.Due && !examineAll || k.areOldCopiesDue()) {
+			k.copies.oldCopiedAt.Store(0)
 			err = k.searchDaily(ctx)
 		}
 		if err != nil && ctx.Err() == nil {
@@ -192,6 +193,7 @@ func (k *Keeper) search(ctx context.Context, keys map[store.Key]struct{}, examin
 	}
 	if late := k.backlog.takeLateChecks(); late.To != 0 {
 		if err := p.searchLog(late, nil); err != nil {
+			k.backlog.addLateCheck(late.From) // so that the next start searches everything
 			return err
 		}
 	}

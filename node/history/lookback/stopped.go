@@ -40,11 +40,9 @@ type StoppedPayments struct {
 
 // Answers provides the answers recorded by the institution's nodes.
 type Answers interface {
-	// EachStricterAnswer calls visit for each of this node's answers with advice stricter than
+	// EachStricterAnswer calls visit for each of the answers with advice stricter than
 	// "allow", newest first.
 	EachStricterAnswer(ctx context.Context, from, endMillis int64, visit func(*apiv1.Decision) bool) error
-	// HaveLaterAnswers reports for each payment whether another node has a more recent answer.
-	HaveLaterAnswers(context.Context, []*apiv1.Decision) []bool
 }
 
 // PaymentReviewer re-evaluates earlier payments.
@@ -278,17 +276,11 @@ func (s *StoppedPayments) createAlerts(ctx context.Context, candidates []releasa
 	if len(candidates) == 0 {
 		return 0, nil
 	}
-	decisions := make([]*apiv1.Decision, len(candidates))
-	for i, c := range candidates {
-		decisions[i] = c.Decision
-	}
 	review := s.newReview()
 	byIdentity := map[store.PaymentKey]*apiv1.Decision{}
-	for i, isSuperseded := range s.answers.HaveLaterAnswers(ctx, decisions) {
-		if c := &candidates[i]; !isSuperseded {
-			review.add(c.note, c.logKey)
-			byIdentity[c.note.Identity()] = c.Decision
-		}
+	for _, c := range candidates {
+		review.add(c.note, c.logKey)
+		byIdentity[c.note.Identity()] = c.Decision
 	}
 	err = review.run(ctx, func(n *store.PaymentNote) ([]store.Alert, bool) {
 		decision := byIdentity[n.Identity()]

@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -82,18 +83,18 @@ func (s *Service) AnswerHub(ctx context.Context, question *apiv1.HubQuestion) (*
 	if err != nil {
 		return nil, env.InternalError(err)
 	}
-	anonymizer, asker := Anonymizer{Secret: secret}, answers.Requester{Institution: s.Institution()}
+	anonymizer, institution := Anonymizer{Secret: secret}, s.Institution()
 	record := &apiv1.AskedQuestion{AtMs: now, Key: question.Key, Node: s.Caller(ctx).Name, Answer: &apiv1.MembersAnswer{}}
 	if tryReq := call.Try; tryReq != nil {
 		hash := sha256.Sum256(slices.Concat(tryReq.Source, tryReq.Policy)) // only one of the two is set
 		record.Hash, record.Source, record.Policy, record.FromMs, record.ToMs = hash[:], tryReq.Source, tryReq.Policy, tryReq.FromMs, tryReq.ToMs
-		if record.Answer.Trial, err = s.tryRules(ctx, asker, tryReq); err != nil {
+		if record.Answer.Trial, err = s.tryRules(ctx, institution, tryReq); err != nil {
 			return nil, err
 		}
 		anonymizer.AnonymizeTrial(record.Answer.Trial, tryReq.FromMs)
 	} else {
 		record.FromMs, record.ToMs = call.Hits.FromMs, call.Hits.ToMs
-		if record.Answer.Hits, err = s.countHits(ctx, asker, call.Hits); err != nil {
+		if record.Answer.Hits, err = s.countHits(ctx, institution, call.Hits); err != nil {
 			return nil, err
 		}
 		anonymizer.AnonymizeHits(record.Answer.Hits, call.Hits.FromMs)
@@ -119,6 +120,9 @@ func (s *Service) loadNoiseSecret() ([]byte, error) {
 	}
 	return secret, nil
 }
+
+// questionsTimeout is how long ListQuestions waits for the siblings. Questions are not copied.
+const questionsTimeout = 2 * time.Second
 
 // maxQuestions is the maximum page size of ListQuestions.
 const maxQuestions = 100
@@ -152,7 +156,7 @@ func (s *Service) ListQuestions(ctx context.Context, req *apiv1.ListQuestionsReq
 		if err != nil {
 			return nil, err
 		}
-		ctx, cancel := context.WithTimeout(ctx, answers.SiblingTimeout)
+		ctx, cancel := context.WithTimeout(ctx, questionsTimeout)
 		defer cancel()
 		s.addSiblingQuestions(ctx, siblings, limit, resp)
 	}

@@ -37,17 +37,14 @@ type counterGaps struct {
 	newestKeySince int64 // zero while only one token key was seen
 }
 
-func newCounterGaps(nodes []*nodeHistory, countFrom int64, needed *rules.NeededFacts) *counterGaps {
-	g := &counterGaps{}
-	for _, h := range nodes {
-		g.upcoming = append(g.upcoming, h.survey.GetGaps()...)
-		g.extend(gapKept, h.survey.GetKeptFromMs())
-		if needed.ReadsPaid() || needed.ReadsSetbacks() {
-			g.extend(gapKept, h.survey.GetOutcomesFromMs())
-		}
-		if oldest := h.survey.GetOldestMs(); oldest != 0 && oldest < countFrom {
-			g.extend(gapLimit, countFrom)
-		}
+func newCounterGaps(survey *apiv1.HistorySurvey, countFrom int64, needed *rules.NeededFacts) *counterGaps {
+	g := &counterGaps{upcoming: slices.Clone(survey.Gaps)}
+	g.extend(gapKept, survey.KeptFromMs)
+	if needed.ReadsPaid() || needed.ReadsSetbacks() {
+		g.extend(gapKept, survey.OutcomesFromMs)
+	}
+	if survey.OldestMs != 0 && survey.OldestMs < countFrom {
+		g.extend(gapLimit, countFrom)
 	}
 	slices.SortFunc(g.upcoming, func(a, b *apiv1.HistoryGap) int { return cmp.Compare(a.FromMs, b.FromMs) })
 	return g

@@ -58,7 +58,7 @@ func (s *Service) AnswerHubDaily(ctx context.Context, question *apiv1.HubQuestio
 	if err != nil {
 		return nil, env.InternalError(err)
 	}
-	result, err := s.countRefusals(ctx, answers.Requester{Institution: s.Institution()})
+	result, err := s.countRefusals(ctx, s.Institution())
 	if err != nil {
 		return nil, err
 	}

@@ -16,7 +16,7 @@
 //   - own.go: tries and counts an institution's own rule set
 //   - changes.go: finds the rules in which two sets differ
 //   - rebuild.go: tries an own set on the merged history of all the institution's nodes
-//   - history.go: serves, reads and merges those histories
+//   - history.go: reads that history
 //   - recounter.go, countergaps.go: rebuild the counters, and track where they are incomplete
 //   - refill.go: replays the history into the node's own counters, for package fills
 //   - estimate.go: estimates the memory of declared counters
@@ -24,15 +24,15 @@
 //   - rechecker.go: re-evaluates payments against the current state
 //   - hits.go: counts the payments that each active rule matched
 //   - refusals.go: counts refused payments per reason and outcome
-//   - refusalcounts.go: sums refusals across the institution's nodes
+//   - refusalcounts.go: serves the institution's refusal counts
 //   - dailyanswer.go: sends a member's refusal counts to the hub
 //   - networkrefusals.go: sums the members' refusal counts at the hub
 //   - stages.go: handles rule sets that are being rolled out in stages
-//   - tally.go: merges the results of several nodes
+//   - tally.go: merges the results of several members
 //   - anonymizer.go: anonymizes results for other institutions
 //
-// A trial of own velocity rules runs on one node, because counters need all siblings' checks in order. That
-// node merges their logs, and passes them through the live counting code.
+// A trial runs on one node, which has the records of its siblings. For own velocity rules, it merges them in the
+// order of time, and passes them through the live counting code.
 //
 // # Limits
 //

@@ -66,14 +66,11 @@ func (s *Service) addEstimates(ctx context.Context, c candidate, result *apiv1.T
 // countSample counts the newest checks into empty counters. It also returns the time that their payments span.
 func (s *Service) countSample(ctx context.Context, program *rules.Program) (sample *check.CounterRegistry, span int64, err error) {
 	period := &apiv1.ReadHistoryRequest{ToMs: s.Now().UnixMilli() + 1}
-	nodes, err := s.surveyNodes(ctx, &apiv1.SurveyHistoryRequest{ToMs: period.ToMs, Limit: sampledChecks + 2*checklog.ChecksPerMark}, surveyTimeout)
+	history, err := s.surveyHistory(ctx, &apiv1.SurveyHistoryRequest{ToMs: period.ToMs, Limit: sampledChecks + 2*checklog.ChecksPerMark})
 	if err != nil {
 		return nil, 0, err
 	}
-	var marks []int64
-	for _, node := range nodes {
-		marks = append(marks, node.survey.GetMarksMs()...)
-	}
+	marks := history.survey.MarksMs
 	if slices.Sort(marks); len(marks) > sampledChecks/checklog.ChecksPerMark {
 		period.FromMs = marks[len(marks)-sampledChecks/checklog.ChecksPerMark]
 	}
@@ -86,7 +83,7 @@ func (s *Service) countSample(ctx context.Context, program *rules.Program) (samp
 		c.countIfServed(d)
 		first, last = min(first, c.paidAt), max(last, c.paidAt)
 	}
-	mergeHistories(ctx, nodes, period, func(_ *nodeHistory, record *apiv1.HistoryRecord) bool {
+	history.each(ctx, period, func(_ string, record *apiv1.HistoryRecord) bool {
 		if now = record.AtMs; !checklog.IsOutcome(record.Data) {
 			c.replay.Add(record.Data, count, nil)
 		}

@@ -2,144 +2,93 @@ package trials
 
 import (
 	"context"
-	"sync"
-	"time"
+	"slices"
 
-	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
-
-	"github.com/risknet/risknet/api/rpcerror"
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/node/base/wire"
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/node/history/answers"
 	"github.com/risknet/risknet/node/serving/checklog"
-	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/node/serving/decisions"
 )
 
-// SurveyHistory tells a sibling how many checks this node has stored, and which are missing.
-func (s *Service) SurveyHistory(ctx context.Context, req *apiv1.SurveyHistoryRequest) (*apiv1.HistorySurvey, error) {
-	if err := wire.KnownFieldsOnly(req); err != nil {
-		return nil, rpcerror.From(err, problem.Invalid)
-	}
-	if s.answers.Archive == nil {
-		return nil, answers.ErrDecisionsOff
-	}
+// mergedHistory reads the stored records of all the institution's nodes, also removed ones, in the order of time.
+type mergedHistory struct {
+	archive *decisions.Archive
+	survey  *apiv1.HistorySurvey
+	// isOwnOnly leaves out the checks of other nodes, and their outcomes.
+	isOwnOnly bool
+	err       error // ends the reading
+}
+
+// surveyHistory requires a node that keeps decisions.
+func (s *Service) surveyHistory(ctx context.Context, req *apiv1.SurveyHistoryRequest) (*mergedHistory, error) {
 	survey, err := s.answers.Archive.SurveyHistory(ctx, req, s.Institution(), s.answers.Recorder)
-	return survey, answers.LookupError(err)
+	return &mergedHistory{archive: s.answers.Archive, survey: survey}, answers.LookupError(err)
 }
 
-// ReadHistory sends a sibling a page of this node's checks and outcomes.
-func (s *Service) ReadHistory(_ context.Context, req *apiv1.ReadHistoryRequest) (*apiv1.HistoryPage, error) {
-	if err := wire.KnownFieldsOnly(req); err != nil {
-		return nil, rpcerror.From(err, problem.Invalid)
-	}
-	if s.answers.Archive == nil {
-		return nil, answers.ErrDecisionsOff
-	}
-	page, err := s.answers.Archive.ReadHistory(req)
-	return page, answers.LookupError(err)
-}
-
-// nodeHistory reads the history of this node or of a sibling.
-type nodeHistory struct {
-	id      risk.ID
-	name    string
-	local   *Service                 // nil for a sibling
-	conn    grpc.ClientConnInterface // nil for this node
-	timeout time.Duration            // of each call to a sibling
-
-	survey *apiv1.HistorySurvey
-	unread []*apiv1.HistoryRecord
-	next   int64 // start of the next page
-	err    error // after an error, the node is not called again
-}
-
-// surveyNodes returns the histories of all the institution's nodes, starting with this one.
-func (s *Service) surveyNodes(ctx context.Context, req *apiv1.SurveyHistoryRequest, timeout time.Duration) ([]*nodeHistory, error) {
-	siblings, err := s.Siblings()
-	if err != nil {
-		return nil, err
-	}
-	return s.surveyWith(ctx, siblings, req, timeout)
-}
-
-func (s *Service) surveyWith(ctx context.Context, siblings []*risk.NodeRecord, req *apiv1.SurveyHistoryRequest, timeout time.Duration) (_ []*nodeHistory, err error) {
-	callCtx, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
-	nodes := []*nodeHistory{{id: s.ID, local: s}}
-	var group sync.WaitGroup
-	for _, sibling := range siblings {
-		h := &nodeHistory{id: sibling.Node, name: sibling.Name, timeout: timeout}
-		nodes = append(nodes, h)
-		group.Go(func() {
-			if h.conn, h.err = s.Dial(sibling); h.err == nil {
-				h.survey, h.err = apiv1.NewTrialsClient(h.conn).SurveyHistory(callCtx, req)
-			}
-		})
-	}
-	nodes[0].survey, err = s.SurveyHistory(ctx, req)
-	group.Wait()
-	return nodes, err
-}
-
-func (h *nodeHistory) readPage(ctx context.Context, req *apiv1.ReadHistoryRequest) (*apiv1.HistoryPage, error) {
-	if h.local != nil {
-		return h.local.ReadHistory(ctx, req)
-	}
-	ctx, cancel := context.WithTimeout(ctx, h.timeout)
-	defer cancel()
-	return apiv1.NewTrialsClient(h.conn).ReadHistory(ctx, req)
-}
-
-// fetch returns one of the node's decisions, or nil.
-func (h *nodeHistory) fetch(ctx context.Context, id, institution string) (d *apiv1.Decision) {
-	if h.err != nil {
-		return nil
-	}
-	if h.local != nil {
-		d, h.err = h.local.answers.Archive.FindWithOutcomes(ctx, id, institution)
-		return d
-	}
-	ctx, cancel := context.WithTimeout(ctx, h.timeout)
-	defer cancel()
-	d, h.err = apiv1.NewDecisionsClient(h.conn).GetDecision(ctx, &apiv1.GetDecisionRequest{Id: id, ThisNode: true, Institution: institution})
-	if status.Code(h.err) == codes.NotFound {
-		h.err = nil
+// fetch returns a decision with its outcomes, or nil.
+func (h *mergedHistory) fetch(ctx context.Context, id, institution string) (d *apiv1.Decision) {
+	if h.err == nil {
+		d, h.err = h.archive.FindWithOutcomes(ctx, id, institution)
 	}
 	return d
 }
 
-// peek returns the node's next record in a period, or nil.
-func (h *nodeHistory) peek(ctx context.Context, period *apiv1.ReadHistoryRequest) *apiv1.HistoryRecord {
-	for len(h.unread) == 0 {
-		if h.err != nil || h.next >= period.ToMs || ctx.Err() != nil {
+// originHistory is the place in the records of one node.
+type originHistory struct {
+	name         string
+	onlyOutcomes bool
+	unread       []*apiv1.HistoryRecord
+	next         int64 // start of the next page
+}
+
+// peek returns a node's next record before a time, or nil.
+func (h *mergedHistory) peek(ctx context.Context, o *originHistory, to int64) *apiv1.HistoryRecord {
+	for len(o.unread) == 0 {
+		if h.err != nil || o.next >= to || ctx.Err() != nil {
 			return nil
 		}
 		var page *apiv1.HistoryPage
-		page, h.err = h.readPage(ctx, &apiv1.ReadHistoryRequest{FromMs: h.next, ToMs: period.ToMs, OnlyOutcomes: period.OnlyOutcomes})
-		h.unread, h.next = page.GetRecords(), max(page.GetToMs(), h.next+1)
+		page, h.err = h.archive.ReadHistory(o.name, &apiv1.ReadHistoryRequest{FromMs: o.next, ToMs: to, OnlyOutcomes: o.onlyOutcomes})
+		o.unread, o.next = page.GetRecords(), max(page.GetToMs(), o.next+1)
+		if h.isOwnOnly {
+			o.unread = slices.DeleteFunc(o.unread, func(r *apiv1.HistoryRecord) bool {
+				return (o.onlyOutcomes || checklog.IsOutcome(r.Data)) && !h.archive.IsOutcomeOfOwnCheck(r.Data)
+			})
+		}
 	}
-	return h.unread[0]
+	return o.unread[0]
 }
 
-// mergeHistories visits the records of all nodes in a period, oldest first, until visit returns false.
-func mergeHistories(ctx context.Context, nodes []*nodeHistory, period *apiv1.ReadHistoryRequest, visit func(*nodeHistory, *apiv1.HistoryRecord) bool) {
-	for _, h := range nodes {
-		h.unread, h.next = nil, period.FromMs
+// each visits the records in a period, oldest first, until visit returns false.
+func (h *mergedHistory) each(ctx context.Context, period *apiv1.ReadHistoryRequest, visit func(origin string, record *apiv1.HistoryRecord) bool) {
+	var origins []*originHistory
+	for i, name := range h.archive.Origins() {
+		origins = append(origins, &originHistory{name: name, onlyOutcomes: period.OnlyOutcomes || h.isOwnOnly && i > 0, next: period.FromMs})
 	}
-	for {
-		var source *nodeHistory
+	for h.err == nil {
+		var source *originHistory
 		var oldest *apiv1.HistoryRecord
-		for _, h := range nodes {
-			if record := h.peek(ctx, period); record != nil && (oldest == nil || checklog.CompareRecords(record, oldest) < 0) {
-				source, oldest = h, record
+		for _, o := range origins {
+			if record := h.peek(ctx, o, period.ToMs); record != nil && (oldest == nil || checklog.CompareRecords(record, oldest) < 0) {
+				source, oldest = o, record
 			}
 		}
-		if source == nil || !visit(source, oldest) {
+		if source == nil || !visit(source.name, oldest) {
 			return
 		}
 		source.unread = source.unread[1:]
 	}
+}
+
+// uncopiedNodes returns the siblings whose records of a period are known to be missing.
+func (s *Service) uncopiedNodes(reach *apiv1.Reach) (missing []*apiv1.Missing) {
+	for _, name := range s.answers.Copies.Coverage(reach.FromMs, reach.ToMs).Uncopied {
+		reason := i18n.Textf(unreachableReason)
+		if s.answers.Copies.IsAnswering(name) {
+			reason = i18n.Textf("is still being copied")
+		}
+		missing = append(missing, newMissing(name, reason))
+	}
+	return missing
 }

@@ -24,8 +24,6 @@ const (
 	maxReplayed = 5_000_000
 	// maxTried is below MaxPayments, because a survey is not exact.
 	maxTried = MaxPayments - 16*checklog.ChecksPerMark
-	// maxCallTime bounds each call to a sibling, so that one that hangs does not use up the time limit.
-	maxCallTime = 30 * time.Second
 	// recordsPerStep is how many records are read between two looks at the time limit.
 	recordsPerStep = 1024
 )
@@ -76,7 +74,7 @@ func (s *Service) rebuildingTrial(c candidate, examples int) *Trial {
 type rebuild struct {
 	*Service
 	trial    *Trial
-	nodes    []*nodeHistory
+	history  *mergedHistory
 	plan     replayPlan
 	reach    *apiv1.Reach
 	throttle pacer
@@ -85,9 +83,7 @@ type rebuild struct {
 }
 
 func (s *Service) tryOnMergedHistory(ctx context.Context, trial *Trial, req *apiv1.TryRulesRequest) (*apiv1.TrialResult, error) {
-	ctx, cancel := context.WithTimeout(ctx, capToDeadline(ctx, requestTimeLimit(req)+resultDeliveryTime))
-	defer cancel()
-	return runLocally(ctx, s, func(ctx context.Context) (*apiv1.TrialResult, error) {
+	return runAlone(ctx, s, req, func(ctx context.Context) (*apiv1.TrialResult, error) {
 		r := &rebuild{
 			Service: s, trial: trial, throttle: pacer{ctx: ctx, workStart: time.Now()},
 			started: s.Now(), limit: capToDeadline(ctx, requestTimeLimit(req)),
@@ -97,30 +93,25 @@ func (s *Service) tryOnMergedHistory(ctx context.Context, trial *Trial, req *api
 		}
 		r.replayChecks(ctx)
 		r.readOutcomes(ctx)
-		if err := cmp.Or(ctx.Err(), r.nodes[0].err); err != nil {
+		if err := cmp.Or(ctx.Err(), r.history.err); err != nil {
 			return nil, err
 		}
 		return r.result(), nil
 	})
 }
 
-// prepare surveys the nodes, and chooses the period.
+// prepare surveys the history, and chooses the period.
 func (r *rebuild) prepare(ctx context.Context, req *apiv1.TryRulesRequest) (err error) {
 	r.reach = &apiv1.Reach{ToMs: cmp.Or(req.ToMs, r.started.UnixMilli()+1), Institutions: 1, Merged: true}
 	lookBack := r.trial.changes.reach() * 9 / 8 // the windows of a busy subject are that much longer
 	budget := min(maxReplayed, int(max(0, r.limit.Seconds())*replayedPerSecond))
 	survey := &apiv1.SurveyHistoryRequest{FromMs: max(0, req.FromMs-lookBack), ToMs: r.reach.ToMs, Limit: uint32(budget + 2*checklog.ChecksPerMark)}
-	if r.nodes, err = r.surveyNodes(ctx, survey, min(maxCallTime, r.limit/2)); err != nil {
+	if r.history, err = r.surveyHistory(ctx, survey); err != nil {
 		return err
 	}
-	var marks []int64
-	oldest, keptFrom := r.reach.ToMs, int64(0)
-	for _, h := range r.nodes {
-		marks = append(marks, h.survey.GetMarksMs()...)
-		oldest = min(oldest, cmp.Or(h.survey.GetOldestMs(), oldest))
-		keptFrom = max(keptFrom, h.survey.GetKeptFromMs())
-	}
-	r.plan = planReplay(marks, req.FromMs, lookBack, budget)
+	oldest, keptFrom := min(r.reach.ToMs, cmp.Or(r.history.survey.OldestMs, r.reach.ToMs)), r.history.survey.KeptFromMs
+	r.plan = planReplay(r.history.survey.MarksMs, req.FromMs, lookBack, budget)
+	r.reach.Missing = r.uncopiedNodes(&apiv1.Reach{FromMs: r.plan.countFrom, ToMs: r.reach.ToMs})
 	r.reach.FromMs, r.reach.Cut = cmp.Or(r.plan.tryFrom, oldest), r.plan.cut
 	if keptFrom > r.plan.tryFrom {
 		r.reach.FromMs, r.reach.Cut = min(keptFrom, r.reach.ToMs), "kept"
@@ -147,18 +138,18 @@ func (r *rebuild) replayChecks(ctx context.Context) {
 			_ = r.trial.Add(d) // it never fails
 		}
 	}
-	mergeHistories(ctx, r.nodes, &apiv1.ReadHistoryRequest{FromMs: r.plan.countFrom, ToMs: r.reach.ToMs}, func(h *nodeHistory, record *apiv1.HistoryRecord) bool {
+	r.history.each(ctx, &apiv1.ReadHistoryRequest{FromMs: r.plan.countFrom, ToMs: r.reach.ToMs}, func(_ string, record *apiv1.HistoryRecord) bool {
 		if !r.hasTimeLeft(80) || r.trial.Full() {
 			r.reach.ToMs, r.reach.EndedEarly = max(record.AtMs, r.reach.FromMs), true
 			return false
 		}
-		if slices.ContainsFunc(r.nodes, func(h *nodeHistory) bool { return h.err != nil }) {
+		if len(r.reach.Missing) > 0 {
 			counters.gaps.extend(gapNode, record.AtMs)
 		}
 		counters.now = record.AtMs
 		counters.replay.Add(record.Data, count, func(id, institution string) *apiv1.Decision {
-			d := h.fetch(ctx, id, institution)
-			if d == nil && h.err == nil {
+			d := r.history.fetch(ctx, id, institution)
+			if d == nil {
 				counters.gaps.extend(gapKept, record.AtMs)
 			}
 			return d
@@ -172,7 +163,7 @@ func (r *rebuild) replayChecks(ctx context.Context) {
 func (r *rebuild) readOutcomes(ctx context.Context) {
 	r.trial.hasOldestOutcomeFirst = true
 	period := &apiv1.ReadHistoryRequest{FromMs: r.plan.tryFrom, ToMs: math.MaxInt64, OnlyOutcomes: true}
-	mergeHistories(ctx, r.nodes, period, func(_ *nodeHistory, record *apiv1.HistoryRecord) bool {
+	r.history.each(ctx, period, func(_ string, record *apiv1.HistoryRecord) bool {
 		if o, institution := checklog.ReadOutcome(record.Data); o != nil && (institution == "" || institution == r.Institution()) {
 			r.trial.SeeOutcome(o)
 		}
@@ -185,15 +176,10 @@ func (r *rebuild) result() *apiv1.TrialResult {
 	r.trial.setPacer(&r.throttle)
 	result, reach := r.trial.Result(), r.reach
 	reach.Payments, result.Reach = result.Reach.Payments, reach
-	for _, h := range r.nodes {
-		if h.err != nil {
-			reach.Missing = append(reach.Missing, newMissing(h.name, missingReason(h.err)))
-		}
-		reach.OutcomesDeleted = reach.OutcomesDeleted || h.survey.GetOutcomesFromMs() > reach.FromMs
-		for _, gap := range h.survey.GetGaps() {
-			if gap.FromMs < reach.ToMs && reach.FromMs <= gap.ToMs {
-				reach.LeftOut += gap.Checks
-			}
+	reach.OutcomesDeleted = r.history.survey.OutcomesFromMs > reach.FromMs
+	for _, gap := range r.history.survey.Gaps {
+		if gap.FromMs < reach.ToMs && reach.FromMs <= gap.ToMs {
+			reach.LeftOut += gap.Checks
 		}
 	}
 	if r.Brake != nil && !r.Brake.CanBrake() { // siblings share the payers that they know

@@ -57,7 +57,7 @@ type recounter struct {
 
 func (r *rebuild) newRecounter() *recounter {
 	c := &recounter{needed: r.trial.changes.neededFacts()}
-	c.gaps = newCounterGaps(r.nodes, r.plan.countFrom, c.needed)
+	c.gaps = newCounterGaps(r.history.survey, r.plan.countFrom, c.needed)
 	checker := r.checker.NewRecounter(r.plan.checks, func() time.Time { return time.UnixMilli(c.now) }, r.trial.changes.programs()...)
 	c.counting = r.newCounting(checker, r.plan.countFrom, c.needed)
 	return c

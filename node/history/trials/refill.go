@@ -3,25 +3,18 @@ package trials
 import (
 	"cmp"
 	"context"
-	"errors"
-	"slices"
+	"math"
 	"time"
-
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/node/base/env"
-	"github.com/risknet/risknet/node/history/answers"
 	"github.com/risknet/risknet/node/serving/checklog"
 	"github.com/risknet/risknet/node/serving/decisions"
 	"github.com/risknet/risknet/risk"
 )
 
 const (
-	// surveyTimeout keeps a sibling that is down from delaying an urgent rule.
-	surveyTimeout = time.Second
 	// surveyedChecks tells a short history from a long one, which gets manyChecks of memory for its attempts.
 	surveyedChecks, manyChecks = 20 * checklog.ChecksPerMark, 1 << 20
 
@@ -45,8 +38,12 @@ type History struct {
 	// CompleteSince is the end of the last period whose checks were deleted, or not stored.
 	CompleteSince int64
 
+	// ReadUntil has the time up to which a whole replay reads each node. It is [math.MaxInt64] for one that answers.
+	ReadUntil map[risk.ID]int64
+
 	service *Service
-	nodes   []*nodeHistory
+	merged  *mergedHistory     // nil if the node keeps no decisions
+	nodes   map[string]risk.ID // the siblings
 	now     int64
 }
 
@@ -60,43 +57,55 @@ type Replay struct {
 	IsAwaited bool
 	// IsUrgent says that the replay need not wait for the newest checks to be stored.
 	IsUrgent bool
-	// OnRecord, if not nil, is called before each record.
+	// OnRecord, if not nil, is called before each record. The records of a removed node count as this node's.
 	OnRecord func(node risk.ID, at int64)
 	// OnProgress is called from time to time. An error ends the replay.
 	OnProgress func(percent uint32) error
 }
 
-// OpenHistory asks the nodes what they have stored since a time.
+// CopiedUntil returns the time up to which the history has a sibling's records. It is [math.MaxInt64] while the sibling
+// answers, because [Service.OpenHistory] then waits for the rest.
+func (s *Service) CopiedUntil(sibling string) int64 {
+	if s.answers.Archive == nil || s.answers.Copies.IsAnswering(sibling) {
+		return math.MaxInt64
+	}
+	return s.answers.Copies.NewestOf(sibling)
+}
+
+// OpenOwnHistory is like OpenHistory, but has only this node's checks and their outcomes.
+func (s *Service) OpenOwnHistory(ctx context.Context, from int64) (*History, error) {
+	h, err := s.OpenHistory(ctx, from)
+	if err == nil && h.merged != nil {
+		h.merged.isOwnOnly = true
+	}
+	return h, err
+}
+
+// OpenHistory waits until the node has the records since a time of the siblings that answer.
 func (s *Service) OpenHistory(ctx context.Context, from int64) (*History, error) {
 	siblings, err := s.Siblings()
-	if err != nil {
+	if err = cmp.Or(err, s.answers.Copies.Await(ctx, from)); err != nil {
 		return nil, err
 	}
-	return s.openHistory(ctx, siblings, from)
-}
-
-// OpenOwnHistory is like OpenHistory, without the siblings.
-func (s *Service) OpenOwnHistory(ctx context.Context, from int64) (*History, error) {
-	return s.openHistory(ctx, nil, from)
-}
-
-func (s *Service) openHistory(ctx context.Context, siblings []*risk.NodeRecord, from int64) (*History, error) {
-	h := &History{service: s, Oldest: s.Now().UnixMilli(), Checks: checklog.ChecksPerMark}
-	var err error
-	h.nodes, err = s.surveyWith(ctx, siblings, &apiv1.SurveyHistoryRequest{FromMs: max(0, from), ToMs: h.Oldest + oneDay, Limit: surveyedChecks}, surveyTimeout)
-	if err != nil && !errors.Is(err, answers.ErrDecisionsOff) {
+	h := &History{
+		service: s, Oldest: s.Now().UnixMilli(), Checks: checklog.ChecksPerMark,
+		ReadUntil: map[risk.ID]int64{s.ID: math.MaxInt64}, nodes: map[string]risk.ID{},
+	}
+	for _, sibling := range siblings {
+		h.nodes[sibling.Name], h.ReadUntil[sibling.Node] = sibling.Node, s.CopiedUntil(sibling.Name)
+	}
+	if s.answers.Archive == nil {
+		return h, nil
+	}
+	if h.merged, err = s.surveyHistory(ctx, &apiv1.SurveyHistoryRequest{FromMs: max(0, from), ToMs: h.Oldest + oneDay, Limit: surveyedChecks}); err != nil {
 		return nil, err
 	}
-	h.nodes[0].err = err
-	for _, node := range h.nodes {
-		node.timeout = maxCallTime
-		h.Checks += len(node.survey.GetMarksMs()) * checklog.ChecksPerMark
-		h.Oldest = min(h.Oldest, cmp.Or(node.survey.GetOldestMs(), h.Oldest))
-		h.CompleteSince = max(h.CompleteSince, node.survey.GetKeptFromMs())
-		for _, gap := range node.survey.GetGaps() {
-			if gap.Checks > 0 { // a crash loses only moments
-				h.CompleteSince = max(h.CompleteSince, gap.ToMs)
-			}
+	survey := h.merged.survey
+	h.Checks += len(survey.MarksMs) * checklog.ChecksPerMark
+	h.Oldest, h.CompleteSince = min(h.Oldest, cmp.Or(survey.OldestMs, h.Oldest)), survey.KeptFromMs
+	for _, gap := range survey.Gaps {
+		if gap.Checks > 0 { // a crash loses only moments
+			h.CompleteSince = max(h.CompleteSince, gap.ToMs)
 		}
 	}
 	if h.Checks > surveyedChecks {
@@ -108,14 +117,17 @@ func (s *Service) openHistory(ctx context.Context, siblings []*risk.NodeRecord, 
 // Now returns the time that the replay has reached.
 func (h *History) Now() time.Time { return time.UnixMilli(h.now) }
 
-// Replay counts the records of a period. It returns the nodes whose records it has read to the end.
-func (h *History) Replay(ctx context.Context, job Replay) (done []risk.ID, err error) {
+// Replay counts the records of a period.
+func (h *History) Replay(ctx context.Context, job Replay) (err error) {
+	if h.merged == nil {
+		return nil
+	}
 	s, throttle := h.service, pacer{ctx: ctx, workStart: time.Now(), isOff: job.IsAwaited}
 	var search decisions.RequestState
 	defer s.answers.Recorder.End(&search)
 	counters := h.newCounting(job, &search)
 	first, lastOutcome := max(job.From, h.Oldest), job.To
-	visit := func(node *nodeHistory, record *apiv1.HistoryRecord) bool {
+	visit := func(origin string, record *apiv1.HistoryRecord) bool {
 		if err = throttle.step(); err == nil && throttle.steps%recordsPerStep == 0 {
 			s.answers.Recorder.End(&search) // it keeps files open
 			err = job.OnProgress(uint32(min(99, 100*max(0, record.AtMs-first)/max(1, s.Now().UnixMilli()-first))))
@@ -127,10 +139,10 @@ func (h *History) Replay(ctx context.Context, job Replay) (done []risk.ID, err e
 			return true
 		}
 		if h.now = record.AtMs; job.OnRecord != nil {
-			job.OnRecord(node.id, record.AtMs)
+			job.OnRecord(cmp.Or(h.nodes[origin], s.ID), record.AtMs)
 		}
 		counters.replay.Add(record.Data, counters.countIfServed, func(id, institution string) *apiv1.Decision {
-			return node.fetch(ctx, id, institution)
+			return h.merged.fetch(ctx, id, institution)
 		})
 		err = job.Into.EndRecord()
 		return err == nil
@@ -138,7 +150,7 @@ func (h *History) Replay(ctx context.Context, job Replay) (done []risk.ID, err e
 	from := max(0, job.From)
 	readUntil := func(to int64) {
 		if err == nil && from < to {
-			mergeHistories(ctx, h.nodes, &apiv1.ReadHistoryRequest{FromMs: from, ToMs: to}, visit)
+			h.merged.each(ctx, &apiv1.ReadHistoryRequest{FromMs: from, ToMs: to}, visit)
 			from = to
 		}
 	}
@@ -155,33 +167,19 @@ func (h *History) Replay(ctx context.Context, job Replay) (done []risk.ID, err e
 		followed := s.Now().UnixMilli()
 		if !job.IsUrgent {
 			env.Pause(ctx, StoringTime)
+			s.answers.Copies.CatchUp(ctx)
 		}
 		// The node has noted later outcomes. The history may still lack their checks, so they would release other amounts.
 		lastOutcome = (followed + s.Now().UnixMilli()) / 2
 	}
 	readUntil(job.To)
-	if err = cmp.Or(err, ctx.Err()); err != nil {
-		return nil, err
+	if err = cmp.Or(err, h.merged.err, ctx.Err()); err != nil || throttle.steps == 0 {
+		return err
 	}
-	for _, node := range h.nodes {
-		if node.err == nil || keepsNoDecisions(node.err) {
-			done = append(done, node.id)
-		}
-	}
-	if !slices.Contains(done, s.ID) {
-		return done, h.nodes[0].err
-	}
-	if throttle.steps == 0 {
-		return done, nil
-	}
-	if job.Into.HasBuiltIns() && len(done) > 1 {
+	if job.Into.HasBuiltIns() && len(h.nodes) > 0 {
 		env.Pause(ctx, StoringTime) // a sibling's retry would count again if its event came after the merge
 	}
-	return done, job.Into.Merge()
-}
-
-func keepsNoDecisions(err error) bool {
-	return status.Code(err) == codes.FailedPrecondition && status.Convert(err).Message() == status.Convert(answers.ErrDecisionsOff).Message()
+	return job.Into.Merge()
 }
 
 func (h *History) newCounting(job Replay, search *decisions.RequestState) *counting {

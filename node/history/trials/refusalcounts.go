@@ -7,17 +7,14 @@ import (
 	"sync"
 	"time"
 
-	"google.golang.org/grpc"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/risknet/risknet/api/rpcerror"
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/node/base/env"
 	"github.com/risknet/risknet/node/base/wire"
 	"github.com/risknet/risknet/node/history/answers"
 	"github.com/risknet/risknet/node/serving/decisions"
-	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
 )
 
@@ -25,26 +22,23 @@ import (
 // decided the answer. At the hub, it also returns the sum over all member institutions. The result's
 // Reach field says which period, payments and nodes were covered.
 func (s *Service) CountRefusals(ctx context.Context, req *apiv1.CountRefusalsRequest) (*apiv1.RefusalsResult, error) {
-	asker, err := s.answers.IdentifyRequester(ctx, req.Institution, req.ThisNode)
+	institution, err := s.answers.Authorize(ctx, req.Institution)
 	if err != nil {
 		return nil, err
 	}
 	if err := wire.KnownFieldsOnly(req); err != nil {
 		return nil, rpcerror.From(err, problem.Invalid)
 	}
-	if asker.IsNode { // a sibling node wants the raw counts for merging
-		return s.countRefusals(ctx, asker)
-	}
 	if req.DecisionId != "" {
-		return s.countSimilarRefusals(ctx, asker, req)
+		return s.countSimilarRefusals(ctx, institution, req)
 	}
 	var networkTotal *apiv1.RefusalsResult
-	if asker.Institution == s.Institution() {
+	if institution == s.Institution() {
 		if networkTotal, err = s.refreshAndSumMembers(ctx); err != nil {
 			return nil, err
 		}
 	}
-	result, err := s.countRefusals(ctx, asker)
+	result, err := s.countRefusals(ctx, institution)
 	if networkTotal != nil && errors.Is(err, answers.ErrDecisionsOff) { // hub nodes need not record decisions
 		result, err = &apiv1.RefusalsResult{Reach: &apiv1.Reach{}}, nil
 	}
@@ -58,8 +52,8 @@ func (s *Service) CountRefusals(ctx context.Context, req *apiv1.CountRefusalsReq
 }
 
 // countSimilarRefusals counts the payments that were refused for the same reason as req.DecisionId.
-func (s *Service) countSimilarRefusals(ctx context.Context, asker answers.Requester, req *apiv1.CountRefusalsRequest) (*apiv1.RefusalsResult, error) {
-	d, err := s.answers.GetDecision(ctx, &apiv1.GetDecisionRequest{Id: req.DecisionId, ThisNode: req.ThisNode, Institution: req.Institution})
+func (s *Service) countSimilarRefusals(ctx context.Context, institution string, req *apiv1.CountRefusalsRequest) (*apiv1.RefusalsResult, error) {
+	d, err := s.answers.GetDecision(ctx, &apiv1.GetDecisionRequest{Id: req.DecisionId, Institution: req.Institution})
 	if err != nil {
 		return nil, err
 	}
@@ -67,7 +61,7 @@ func (s *Service) countSimilarRefusals(ctx context.Context, asker answers.Reques
 	if !ok {
 		return &apiv1.RefusalsResult{}, nil
 	}
-	result, err := s.countRefusals(ctx, asker)
+	result, err := s.countRefusals(ctx, institution)
 	if err != nil {
 		return nil, err
 	}
@@ -115,45 +109,14 @@ func (s *Service) newRuleConditions() ruleConditions {
 	}
 }
 
-// countRefusals adds up the refusals of the institution's nodes.
-func (s *Service) countRefusals(ctx context.Context, asker answers.Requester) (*apiv1.RefusalsResult, error) {
-	var siblings []*risk.NodeRecord
-	if !asker.OnlyThisNode {
-		var err error
-		if siblings, err = s.Siblings(); err != nil {
-			return nil, err
-		}
-	}
+func (s *Service) countRefusals(ctx context.Context, institution string) (*apiv1.RefusalsResult, error) {
 	ctx, cancel := context.WithTimeout(ctx, capToDeadline(ctx, maxTrialSeconds*time.Second))
 	defer cancel()
-	var parts []*apiv1.RefusalsResult
-	var errs []error
-	var wg sync.WaitGroup
-	wg.Go(func() {
-		parts, errs = env.CallEach(s.Env, siblings, func(conn grpc.ClientConnInterface) (*apiv1.RefusalsResult, error) {
-			return apiv1.NewTrialsClient(conn).CountRefusals(ctx, &apiv1.CountRefusalsRequest{ThisNode: true, Institution: asker.Institution})
-		})
-	})
-	result, err := s.refusalJobs.get(ctx, s, asker.Institution)
-	wg.Wait()
-	if err != nil && (!errors.Is(err, answers.ErrDecisionsOff) || !slices.Contains(errs, nil)) {
-		return nil, err
-	}
-	if result == nil { // only other nodes record decisions
-		result = &apiv1.RefusalsResult{Reach: &apiv1.Reach{}}
-	}
-	for i, part := range parts {
-		if errs[i] != nil {
-			result.Reach.Missing = append(result.Reach.Missing, newMissing(siblings[i].Name, missingReason(errs[i])))
-			continue
-		}
-		mergeRefusals(result, part)
-	}
-	result.Reach.Institutions = 1
-	return result, nil
+	s.answers.Copies.CatchUp(ctx)
+	return s.refusalJobs.get(ctx, s, institution)
 }
 
-// refusalJobQueue counts this node's refusals in the background, because counting millions takes
+// refusalJobQueue counts the refusals in the background, because counting millions takes
 // seconds. The result of a slow count is cached for a while.
 type refusalJobQueue struct {
 	mu     sync.Mutex
@@ -189,7 +152,7 @@ func (job *refusalJob) isFresh() bool {
 
 var errStillCounting = rpcerror.Errorf(problem.WrongState, "this node is still counting its refusals; ask again in a minute")
 
-// get returns this node's refusal counts. If ctx expires first, the count continues in the
+// get returns an institution's refusal counts. If ctx expires first, the count continues in the
 // background and a later call picks up the result.
 func (r *refusalJobQueue) get(ctx context.Context, s *Service, institution string) (*apiv1.RefusalsResult, error) {
 	if s.answers.Archive == nil {
@@ -284,7 +247,7 @@ func (s *Service) countLocalRefusals(ctx context.Context, institution string) (*
 	counter.setPacer(&throttle)
 	result := counter.result()
 	reach.Payments = result.Reach.Payments
-	reach.OutcomesDeleted = archive.OutcomesSince() > reach.FromMs
+	reach.OutcomesDeleted, reach.Missing = archive.OutcomesSince() > reach.FromMs, s.uncopiedNodes(reach)
 	result.Reach = reach
 	return result, nil
 }

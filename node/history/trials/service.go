@@ -4,12 +4,10 @@ import (
 	"cmp"
 	"context"
 	"crypto/sha256"
-	"errors"
 	"fmt"
 	"sync/atomic"
 	"time"
 
-	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
@@ -72,15 +70,15 @@ const (
 	// maxTrialSeconds bounds the duration of one request.
 	maxTrialSeconds = 600
 	maxExamples     = 100
-	// resultDeliveryTime is the extra time allowed for other nodes' results to arrive.
+	// resultDeliveryTime is the extra time allowed for a result to arrive.
 	resultDeliveryTime = 5 * time.Second
 	// A trial alternates between running and pausing, to leave CPU time for checks.
 	trialRunDuration   = 5 * time.Millisecond
 	trialPauseDuration = trialRunDuration
 )
 
-// capToDeadline shortens limit so that it ends before ctx's deadline. If one node hangs, the caller
-// then still receives the other nodes' results.
+// capToDeadline shortens limit so that it ends before ctx's deadline. The caller then still receives
+// a partial result.
 func capToDeadline(ctx context.Context, limit time.Duration) time.Duration {
 	if deadline, ok := ctx.Deadline(); ok {
 		return min(limit, time.Until(deadline)*9/10)
@@ -121,7 +119,7 @@ func requestTimeLimit(req timeRangeRequest) time.Duration {
 	return time.Duration(min(req.GetSeconds(), maxTrialSeconds)) * time.Second
 }
 
-// processAnswers feeds the answers that this node recorded for an institution to processor. It
+// processAnswers feeds the stored answers of an institution to processor. It
 // records in reach which part of the requested range was covered.
 func (s *Service) processAnswers(ctx context.Context, institution string, req timeRangeRequest, processor answerProcessor, reach *apiv1.Reach) error {
 	archive, started := s.answers.Archive, s.Now()
@@ -156,7 +154,7 @@ func (s *Service) processAnswers(ctx context.Context, institution string, req ti
 	case retainedFrom > req.GetFromMs():
 		reach.FromMs, reach.Cut = max(retainedFrom, coveredFrom), "kept" // cut short because older answers were deleted
 	}
-	reach.OutcomesDeleted = archive.OutcomesSince() > reach.FromMs
+	reach.OutcomesDeleted, reach.Missing = archive.OutcomesSince() > reach.FromMs, s.uncopiedNodes(reach)
 	reach.LeftOut, err = archive.CountMissing(ctx, reach.FromMs, reach.ToMs)
 	return err
 }
@@ -181,58 +179,44 @@ func (p *pacer) step() error {
 }
 
 func (s *Service) TryRules(ctx context.Context, req *apiv1.TryRulesRequest) (*apiv1.TrialResult, error) {
-	asker, err := s.answers.IdentifyRequester(ctx, req.Institution, req.ThisNode)
+	institution, err := s.answers.Authorize(ctx, req.Institution)
 	if err != nil {
 		return nil, err
 	}
-	result, err := s.tryRules(ctx, asker, req)
+	result, err := s.tryRules(ctx, institution, req)
 	if err != nil {
 		return nil, err
 	}
-	if !asker.IsNode { // a user does not need the fields that nodes use to merge results
-		StripTrialMergeData(result)
-	}
+	StripTrialMergeData(result)
 	return result, nil
 }
 
-// tryRules runs a trial on all of the institution's nodes and returns the exact totals.
-func (s *Service) tryRules(ctx context.Context, asker answers.Requester, req *apiv1.TryRulesRequest) (*apiv1.TrialResult, error) {
-	if req.Own && asker.Institution != s.Institution() {
+// tryRules runs a trial on an institution's history and returns the exact totals.
+func (s *Service) tryRules(ctx context.Context, institution string, req *apiv1.TryRulesRequest) (*apiv1.TrialResult, error) {
+	if req.Own && institution != s.Institution() {
 		return nil, errOwnRulesOfOthers
 	}
 	candidate, err := s.parseRulesOrPolicy(req)
 	if err != nil {
 		return nil, err
 	}
-	result, err := s.tryCandidate(ctx, asker, candidate, req)
-	if err != nil || asker.OnlyThisNode || asker.Institution != s.Institution() { // a guest must not learn its host's volume
+	result, err := s.tryCandidate(ctx, institution, candidate, req)
+	if err != nil || institution != s.Institution() { // a guest must not learn its host's volume
 		return result, err
 	}
 	return result, answers.LookupError(s.addEstimates(ctx, candidate, result))
 }
 
-func (s *Service) tryCandidate(ctx context.Context, asker answers.Requester, candidate candidate, req *apiv1.TryRulesRequest) (*apiv1.TrialResult, error) {
-	if trial := s.rebuildingTrial(candidate, exampleLimit(req)); trial != nil && !asker.OnlyThisNode {
+func (s *Service) tryCandidate(ctx context.Context, institution string, candidate candidate, req *apiv1.TryRulesRequest) (*apiv1.TrialResult, error) {
+	if trial := s.rebuildingTrial(candidate, exampleLimit(req)); trial != nil {
 		return s.tryOnMergedHistory(ctx, trial, req)
 	}
-	siblingReq := &apiv1.TryRulesRequest{Source: req.Source, FromMs: req.FromMs, ToMs: req.ToMs, Seconds: req.Seconds, Examples: req.Examples, ThisNode: true, Institution: asker.Institution, Policy: req.Policy, Own: req.Own}
-	parts, missing, err := runOnAllNodes(ctx, s, asker, req, func(ctx context.Context) (*apiv1.TrialResult, error) {
-		return s.tryLocally(ctx, asker.Institution, candidate, req)
-	},
-		func(ctx context.Context, c apiv1.TrialsClient) (*apiv1.TrialResult, error) {
-			return c.TryRules(ctx, siblingReq)
-		})
+	result, err := runAlone(ctx, s, req, func(ctx context.Context) (*apiv1.TrialResult, error) {
+		return s.tryLocally(ctx, institution, candidate, req)
+	})
 	if err != nil {
 		return nil, err
 	}
-	result := &apiv1.TrialResult{}
-	for _, part := range parts {
-		MergeTrials(result, part)
-	}
-	result.Examples = ChooseExamples(result.Examples, exampleLimit(req))
-	// A brake at one node holds at all, so an institution lacks it only if each of its nodes does.
-	result.Reach.WithoutBrake /= uint32(len(parts))
-	result.Reach.Institutions, result.Reach.Missing = 1, append(result.Reach.Missing, missing...)
 	if req.Own {
 		newRuleChanges(s.checker.Load().OwnRules().Program, candidate.program).markMissingDecisions(result)
 	} else {
@@ -339,46 +323,31 @@ func (s *Service) knownPolicies(view *check.View) ([]*risk.Policy, error) {
 
 // CountHits counts how many recorded payments each active rule has matched.
 func (s *Service) CountHits(ctx context.Context, req *apiv1.CountHitsRequest) (*apiv1.HitsResult, error) {
-	asker, err := s.answers.IdentifyRequester(ctx, req.Institution, req.ThisNode)
+	institution, err := s.answers.Authorize(ctx, req.Institution)
 	if err != nil {
 		return nil, err
 	}
-	result, err := s.countHits(ctx, asker, req)
+	result, err := s.countHits(ctx, institution, req)
 	if err != nil {
 		return nil, err
 	}
-	if !asker.IsNode {
-		StripHitsMergeData(result)
-	}
+	StripHitsMergeData(result)
 	return result, nil
 }
 
-func (s *Service) countHits(ctx context.Context, asker answers.Requester, req *apiv1.CountHitsRequest) (*apiv1.HitsResult, error) {
+func (s *Service) countHits(ctx context.Context, institution string, req *apiv1.CountHitsRequest) (*apiv1.HitsResult, error) {
 	if err := wire.KnownFieldsOnly(req); err != nil {
 		return nil, rpcerror.From(err, problem.Invalid)
 	}
 	if err := validateTimeRange(req, s.Now()); err != nil {
 		return nil, err
 	}
-	if req.Own && asker.Institution != s.Institution() {
+	if req.Own && institution != s.Institution() {
 		return nil, errOwnRulesOfOthers
 	}
-	siblingReq := &apiv1.CountHitsRequest{FromMs: req.FromMs, ToMs: req.ToMs, Seconds: req.Seconds, ThisNode: true, Institution: asker.Institution, Own: req.Own}
-	parts, missing, err := runOnAllNodes(ctx, s, asker, req, func(ctx context.Context) (*apiv1.HitsResult, error) {
-		return s.countHitsLocally(ctx, asker.Institution, req)
-	},
-		func(ctx context.Context, c apiv1.TrialsClient) (*apiv1.HitsResult, error) {
-			return c.CountHits(ctx, siblingReq)
-		})
-	if err != nil {
-		return nil, err
-	}
-	result := &apiv1.HitsResult{}
-	for _, part := range parts {
-		MergeHits(result, part)
-	}
-	result.Reach.Institutions, result.Reach.Missing = 1, append(result.Reach.Missing, missing...)
-	return result, nil
+	return runAlone(ctx, s, req, func(ctx context.Context) (*apiv1.HitsResult, error) {
+		return s.countHitsLocally(ctx, institution, req)
+	})
 }
 
 var errNoRules = rpcerror.Errorf(problem.WrongState, "rules: no rule set is active, so there are no hits to count; see risknet rules history")
@@ -430,71 +399,22 @@ func (s *Service) countHitsLocally(ctx context.Context, institution string, req 
 	return result, nil
 }
 
-// runOnAllNodes runs a request concurrently on this node and on its siblings, the institution's
-// other nodes. missing lists the nodes that returned no result.
-func runOnAllNodes[Out any](ctx context.Context, s *Service, asker answers.Requester, req timeRangeRequest, runLocal func(context.Context) (Out, error), runRemote func(context.Context, apiv1.TrialsClient) (Out, error)) (parts []Out, missing []*apiv1.Missing, err error) {
-	var siblings []*risk.NodeRecord
-	if !asker.OnlyThisNode {
-		if siblings, err = s.Siblings(); err != nil {
-			return nil, nil, err
-		}
-	}
-	ctx, cancel := context.WithTimeout(ctx, capToDeadline(ctx, requestTimeLimit(req)+resultDeliveryTime))
-	defer cancel()
-	type siblingResults struct {
-		results []Out
-		errs    []error
-	}
-	done := make(chan siblingResults, 1)
-	go func() {
-		results, errs := env.CallEach(s.Env, siblings, func(conn grpc.ClientConnInterface) (Out, error) { return runRemote(ctx, apiv1.NewTrialsClient(conn)) })
-		done <- siblingResults{results, errs}
-	}()
-	localResult, localErr := runLocally(ctx, s, runLocal)
-	remote := <-done
-	for i, err := range remote.errs {
-		if err == nil {
-			parts = append(parts, remote.results[i])
-		} else {
-			missing = append(missing, newMissing(siblings[i].Name, missingReason(err)))
-		}
-	}
-	if localErr == nil {
-		return append(parts, localResult), missing, nil
-	}
-	if !errors.Is(localErr, answers.ErrDecisionsOff) {
-		return nil, nil, localErr
-	}
-	if len(parts) == 0 {
-		return nil, nil, noResultError(missing)
-	}
-	return parts, missing, nil // this node records no decisions, so it is not listed as missing
-}
-
-// noResultError returns the error to report when this node records no decisions and no sibling has
-// returned a result. If a sibling might have decisions, the error reports why that sibling failed.
-func noResultError(missing []*apiv1.Missing) error {
-	for _, node := range missing {
-		if node.Why != missingReason(answers.ErrDecisionsOff).String() {
-			return rpcerror.Errorf(problem.WrongState, "this node keeps no decisions, and %s returned no result: %s", node.Name, i18n.Pair(node.Why, node.WhyZh))
-		}
-	}
-	return answers.ErrDecisionsOff
-}
-
 var errBusy = rpcerror.Errorf(problem.WrongState, "this node is busy with another trial; try again when that trial has finished")
 
-// runLocally waits until no other trial is running on this node, and then calls runLocal.
-func runLocally[Out any](ctx context.Context, s *Service, runLocal func(context.Context) (Out, error)) (result Out, err error) {
+// runAlone waits until no other trial is running on this node, and then calls run.
+func runAlone[Out any](ctx context.Context, s *Service, req timeRangeRequest, run func(context.Context) (Out, error)) (result Out, err error) {
 	if s.answers.Archive == nil {
 		return result, answers.ErrDecisionsOff
 	}
+	ctx, cancel := context.WithTimeout(ctx, capToDeadline(ctx, requestTimeLimit(req)+resultDeliveryTime))
+	defer cancel()
 	release, err := s.answers.Archive.LockWalk(ctx)
 	if err != nil {
 		return result, errBusy
 	}
 	defer release()
-	result, err = runLocal(ctx)
+	s.answers.Copies.CatchUp(ctx)
+	result, err = run(ctx)
 	if err != nil && status.Code(err) == codes.Unknown {
 		err = answers.LookupError(err)
 	}

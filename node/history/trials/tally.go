@@ -137,7 +137,7 @@ func mergeReach(dst **apiv1.Reach, src *apiv1.Reach) {
 	r.Missing = append(r.Missing, src.Missing...)
 }
 
-// MergeTrials adds src, the result of another node, to dst.
+// MergeTrials adds src, the result of another member, to dst.
 func MergeTrials(dst, src *apiv1.TrialResult) {
 	mergeReach(&dst.Reach, src.Reach)
 	mergeCount(&dst.Passing, src.Passing)
@@ -153,7 +153,7 @@ func MergeTrials(dst, src *apiv1.TrialResult) {
 	}
 }
 
-// MergeHits adds src, the result of another node, to dst.
+// MergeHits adds src, the result of another member, to dst.
 func MergeHits(dst, src *apiv1.HitsResult) {
 	mergeReach(&dst.Reach, src.Reach)
 	dst.Version = max(dst.Version, src.Version)

@@ -58,6 +58,8 @@ var kinds = []kind{
 	{alarmkind.RulesBraked, []string{"has stopped too many good payments here"}, condition},
 	{alarmkind.CountersFilling, []string{"the memory for payments will run out"}, condition},
 	{alarmkind.CountersMissing, []string{"started without velocity counters"}, condition},
+	{alarmkind.HistoryBehind, []string{"the copy of the history of"}, condition},
+	{alarmkind.HistoryTooLarge, []string{"the older history of your other nodes does not fit"}, condition},
 	{alarmkind.CounterTooLarge, []string{"a declared counter does not fit"}, condition},
 	{alarmkind.PaymentsForgotten, []string{"the memory for payments is full"}, condition},
 	// The anchor is a directory in which the node records its last log position.

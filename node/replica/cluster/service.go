@@ -130,6 +130,7 @@ func (s *Service) fetchRow(ctx context.Context, n *risk.NodeRecord) *apiv1.Statu
 	hasOwnPart := nodeStatus.Recording != nil || nodeStatus.OwnControls != nil || nodeStatus.Counters != nil
 	if hasOwnPart && s.Caller(ctx).Institution == n.Institution {
 		row.Recording, row.OwnControls, row.Counters = nodeStatus.Recording, nodeStatus.OwnControls, nodeStatus.Counters
+		row.HistoryCopies = nodeStatus.HistoryCopies
 	}
 	return row
 }

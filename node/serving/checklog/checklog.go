@@ -25,6 +25,20 @@ type Log struct {
 	NoteBytes atomic.Int64
 	// Logs is set by decisions.Open.
 	Logs []*recordlog.Log
+	// OnCopy, if not nil, receives the time and the ledger size of each check that is copied in.
+	OnCopy func(at int64, ledgerSize uint64)
+}
+
+// NoteCopy passes a copied record to OnCopy, if the journal wants it. l may be nil.
+func (l *Log) NoteCopy(_ string, at int64, record []byte) {
+	if l != nil && l.OnCopy != nil && IsFor(Journal, record) {
+		l.OnCopy(at, ledgerSizeOf(record))
+	}
+}
+
+// MayHaveUnseenCopies reports whether a crash may have come between a copy and the search that it needed.
+func (l *Log) MayHaveUnseenCopies() bool {
+	return slices.ContainsFunc(l.Logs, func(log *recordlog.Log) bool { return log.WasInterrupted() && len(log.Origins()) > 0 })
 }
 
 // A Visit receives a check, which is valid until it returns. An error ends the search.

@@ -2,6 +2,7 @@ package checklog
 
 import (
 	"bytes"
+	"encoding/binary"
 	"encoding/hex"
 	"errors"
 
@@ -202,4 +203,14 @@ func addListing(note *store.PaymentNote, r *apiv1.Reason) {
 		}
 	}
 	note.Told = append(note.Told, told)
+}
+
+// ledgerSizeOf reads the size in a record's answer, without decoding the rest.
+func ledgerSizeOf(record []byte) uint64 {
+	const sizeField = 7
+	message := readSubjects(record, func(headSubject) {}, func(risk.TokenLookup) {})
+	_, answer, _ := consumeField(message[skipFields(message, 0, func(n protowire.Number) bool { return n != answerField }):])
+	field := answer[skipFields(answer, 0, func(n protowire.Number) bool { return n != sizeField }):]
+	size, _ := binary.Uvarint(field[min(1, len(field)):]) // after the tag; zero if there is none
+	return size
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/payment"
 )
 
 // TokenKey returns the index key of a token. A token is a hash already, also of its kind.
@@ -84,3 +85,23 @@ func HasToken(record []byte, kind risk.Kind, token risk.Token) (has bool) {
 
 // IDOf returns the id of the answer in a record for which [IsFor] is true.
 func IDOf(record []byte) [16]byte { return [16]byte(record[idOffset:]) }
+
+// EachPayeeToken visits the tokens that identify the payee, in a record for which [IsFor] is true.
+func EachPayeeToken(record []byte, visit func(risk.Token)) {
+	var payeeKind risk.Kind // of the present subject, or zero
+	onSubject := func(s headSubject) {
+		if payeeKind = 0; IdentifiesPayee(s.Role, s.Kind) && !s.isPlaceholder {
+			payeeKind = s.Kind
+		}
+	}
+	readSubjects(record, onSubject, func(lookup risk.TokenLookup) {
+		if lookup.Kind == payeeKind {
+			visit(lookup.Token)
+		}
+	})
+}
+
+// IdentifiesPayee reports whether a subject belongs to one payee.
+func IdentifiesPayee(role risk.Role, kind risk.Kind) bool {
+	return payment.RoleOf(role, kind) == risk.RolePayee && payment.StandingOf(risk.RolePayee, kind) == payment.Identifying
+}

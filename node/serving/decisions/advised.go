@@ -5,7 +5,6 @@ import (
 	"context"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/node/base/recordlog"
 )
 
 // VisitAdvised calls visit for an institution's answers that are stricter than "allow", newest
@@ -13,7 +12,7 @@ import (
 // milliseconds, and stops when visit returns false. The decisions' Outcomes are not filled in.
 func (a *Archive) VisitAdvised(ctx context.Context, institution string, from, to int64, visit func(*apiv1.Decision) bool) error {
 	institutionBytes := []byte(institution)
-	return a.logs.Advised.Scan(ctx, from, to, 0, func(_ recordlog.Position, _ int64, record []byte) bool {
+	return a.logs.Advised.Scan(ctx, from, to, func(_ string, _ int64, record []byte) bool {
 		if !bytes.Contains(record, institutionBytes) {
 			return true
 		}

@@ -16,17 +16,6 @@ import (
 
 type assignment = payment.Assignment[*apiv1.Decision]
 
-// FindAnswersOf returns the answers of the payment that outcome o refers to. It chooses among the
-// given answers, which must all have the outcome's transaction id. If different payers or payees share
-// that id, the outcome must specify the payment's time or subjects.
-func FindAnswersOf(o *apiv1.PaymentOutcome, answers []*apiv1.Decision) (found []*apiv1.Decision, err error) {
-	assignments, err := assign(o, answers)
-	for _, to := range assignments {
-		found = append(found, stored.Decisions(to.Checks)...)
-	}
-	return found, err
-}
-
 // assign returns one assignment, unless o clears a fraud that was stored with several attempts, as nodes
 // up to v0.5.0 do.
 func assign(o *apiv1.PaymentOutcome, answers []*apiv1.Decision) ([]assignment, error) {

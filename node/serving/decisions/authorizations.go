@@ -13,7 +13,7 @@ import (
 // For a payment's stored result, the newest authorization wins. For the counters, an approval is final. A decline
 // that follows it may be about a duplicate request, an earlier try or a refund, so it must not free a spending limit.
 
-// reportAuthorization calls OnAuthorization for this node's checks of the payment. Each may name other subjects.
+// reportAuthorization calls OnAuthorization for the checks of the payment. Each may name other subjects.
 func (a *Archive) reportAuthorization(r *outcomeReport) {
 	// Without a transaction id, a retry cannot be found, so a repeat may be out of date.
 	isUncertainRepeat := len(r.added) == 0 && r.Payment.First().TransactionID == ""
@@ -24,7 +24,7 @@ func (a *Archive) reportAuthorization(r *outcomeReport) {
 	wasApproved := r.lastApprovalUntil(math.MaxInt64) != 0
 	for _, c := range filter(r.Payment.AllChecks(), isCounted) {
 		isNewAttempt := r.isAboutRetryAfterApproval(c)
-		if !r.isLocal(c) || !r.coversAmountOf(c) || isDecline && wasApproved && !isNewAttempt {
+		if !r.coversAmountOf(c) || isDecline && wasApproved && !isNewAttempt {
 			continue
 		}
 		if !isDecline && isCountedAgain(c, r.Payment.AllChecks()) || !wasApproved && r.isSuperseded(c) {

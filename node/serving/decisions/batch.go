@@ -3,10 +3,7 @@ package decisions
 import (
 	"cmp"
 	"context"
-	"errors"
 	"slices"
-
-	"google.golang.org/protobuf/proto"
 
 	"github.com/risknet/risknet/api/stored"
 	apiv1 "github.com/risknet/risknet/api/v1"
@@ -22,17 +19,15 @@ type outcomeBatch struct {
 	institution string
 	gaps        gapReader
 	added       newOutcomes
-	lacksPeer   bool // another node of the institution is unreachable
-	// forwarded holds, by decision id, the outcomes that other nodes will store after this batch.
-	forwarded map[string][]*apiv1.PaymentOutcome
-	recent    map[*apiv1.PaymentOutcome][]*apiv1.Decision // see [Archive.SearchRecent]
+	history     completeness
+	receivedAt  int64 // of an outcome that has waited, or zero
 }
 
-// record records one valid outcome. peers and peerRefunds hold the other nodes' answers with its transaction id.
-func (b *outcomeBatch) record(ctx context.Context, o *apiv1.PaymentOutcome, peers, peerRefunds []*apiv1.Decision) (result OutcomeResultWithPeers) {
-	if b.lacksPeer && !identifiesPayment(o) {
-		return result
-	}
+// now returns the time at which the outcome was reported.
+func (b *outcomeBatch) now() int64 { return cmp.Or(b.receivedAt, b.archive.now()) }
+
+// record records one valid outcome. Its error is errInDoubt if a sibling's newest checks could change the result.
+func (b *outcomeBatch) record(ctx context.Context, o *apiv1.PaymentOutcome) (result OutcomeResult) {
 	var named *apiv1.Decision
 	order := truncate(o.TransactionId)
 	if o.DecisionId != "" {
@@ -46,82 +41,62 @@ func (b *outcomeBatch) record(ctx context.Context, o *apiv1.PaymentOutcome, peer
 	if isRefund(named) {
 		return b.recordForRefund(ctx, o, named)
 	}
-	switch refund := b.findDeclinedRefund(ctx, o, peers, peerRefunds); {
-	case slices.Contains(peerRefunds, refund):
-		return OutcomeResultWithPeers{PeerAnswers: []*apiv1.Decision{refund}}
-	case refund != nil:
+	if refund := b.findDeclinedRefund(ctx, o); refund != nil {
 		return b.recordForRefund(ctx, o, refund)
 	}
-	local, assignments, err := b.findPayment(ctx, o, named, b.withForwarded(peers))
-	if _, isMismatch := errors.AsType[mismatchError](err); isMismatch && b.lacksPeer {
-		return result // the unreachable node may have the payment, so the caller must try again
+	assignments, err := b.findPayment(ctx, o, named)
+	if err == nil && b.doubts(o, assignments[0].Payment) {
+		err = errInDoubt
 	}
 	if err != nil {
-		result.Err = err
-		return result
+		return OutcomeResult{Err: err}
 	}
 	for _, to := range assignments {
 		result.IsOnlyFinding = to.Payment.First().IsOnlyFinding
-		switch {
-		case b.lacksPeer && suggestsOtherAttempt(o, to.Payment):
-		case to.IsStale, o.MayBeRepeat && o.AtMs == 0 && to.Payment.RepeatsDisputeStep(outcome.Parse(o.Result)):
-			result.Decisions += uint32(len(to.Checks))
-		default:
-			r := &outcomeReport{assignment: to, reported: o, result: outcome.Parse(o.Result), local: local}
-			result.Err = cmp.Or(result.Err, b.apply(ctx, r, &result))
+		isRepeat := to.IsStale || o.MayBeRepeat && o.AtMs == 0 && to.Payment.RepeatsDisputeStep(outcome.Parse(o.Result))
+		if !isRepeat {
+			if err := b.apply(ctx, &outcomeReport{assignment: to, reported: o, result: outcome.Parse(o.Result)}); err != nil {
+				return OutcomeResult{Err: err}
+			}
 		}
+		result.Decisions += uint32(len(to.Checks))
 	}
 	return result
 }
 
-// withForwarded lets an outcome see the earlier outcomes of its batch.
-func (b *outcomeBatch) withForwarded(peers []*apiv1.Decision) []*apiv1.Decision {
-	peers = slices.Clone(peers)
-	for i, d := range peers {
-		if pending := b.forwarded[d.Id]; pending != nil {
-			peers[i] = proto.CloneOf(d)
-			peers[i].Outcomes = append(peers[i].Outcomes, pending...)
-			sortOutcomes(peers[i].Outcomes)
-		}
-	}
-	return peers
-}
-
-// findPayment also returns this node's answers with the payment's transaction id. named is the decision that o
-// names by its id, or nil.
-func (b *outcomeBatch) findPayment(ctx context.Context, o *apiv1.PaymentOutcome, named *apiv1.Decision, peers []*apiv1.Decision) (local []*apiv1.Decision, to []assignment, err error) {
+// findPayment returns at least one assignment. named is the decision that o names by its id, or nil.
+func (b *outcomeBatch) findPayment(ctx context.Context, o *apiv1.PaymentOutcome, named *apiv1.Decision) ([]assignment, error) {
 	a := b.archive
 	if named != nil {
 		if err := a.addOutcomes(ctx, named); err != nil {
-			return nil, nil, err
+			return nil, err
 		}
-		local = append(a.findOtherAnswers(ctx, o, named), named)
-		only := assignToDecision(o, named, slices.Concat(local, peers))
+		only := assignToDecision(o, named, a.findOtherAnswers(ctx, o, named))
 		if err := refuseAmbiguousRepeat(o, only.Payment, only.Payment); err != nil {
-			return nil, nil, err
+			return nil, err
 		}
-		return local, []assignment{only}, ctx.Err()
+		return []assignment{only}, ctx.Err()
 	}
-	local, from, err := b.findAnswersFor(ctx, o, peers)
-	if err != nil {
-		return nil, nil, err
-	}
-	answers := slices.Concat(local, peers)
-	if a.lacksDecision(o, answers) {
+	answers, from, err := b.findAnswersFor(ctx, o)
+	switch {
+	case err != nil:
+		return nil, err
+	case a.lacksDecision(o, answers):
 		return b.assignWithoutDecision(o)
+	case len(answers) == 0 && b.history != complete:
+		return nil, errInDoubt // saves the search for the reasons
+	case len(answers) == 0:
+		return nil, a.noPaymentError(ctx, b.gaps, o, from)
+	case b.receivedAt != 0 && o.AtMs == 0:
+		return b.assignAsReceived(o, answers)
 	}
-	if len(answers) == 0 {
-		return nil, nil, a.noPaymentError(ctx, b.gaps, o, from)
-	}
-	to, err = assign(o, answers)
-	return local, to, err
+	return assign(o, answers)
 }
 
-// apply stores an outcome with this node's answers, lists the other answers in result, and updates the
-// counters.
-func (b *outcomeBatch) apply(ctx context.Context, r *outcomeReport, result *OutcomeResultWithPeers) error {
+// apply stores an outcome with its answers, and updates the counters.
+func (b *outcomeBatch) apply(ctx context.Context, r *outcomeReport) error {
 	now := b.archive.now()
-	o := payment.Outcome{Result: r.result, AtMs: r.timeToStore(now)}
+	o := payment.Outcome{Result: r.result, AtMs: r.timeToStore(cmp.Or(b.receivedAt, now))}
 	r.noteBefore()
 	r.added = filter(r.Checks, r.isNewTo)
 	last := r.lastCheck()
@@ -131,33 +106,15 @@ func (b *outcomeBatch) apply(ctx context.Context, r *outcomeReport, result *Outc
 			Result: r.reported.Result, AtMs: o.AtMs, Note: r.reported.Note, PaidFromMs: c.PaidAtMs(),
 			DayEndMs: r.reported.DayEndMs,
 		}
-		isCopy := r.result == outcome.Declined && (c != last || r.isForLaterCheck(c))
-		if !r.isLocal(c) {
-			b.forwarded[c.Source.Id] = append(b.forwarded[c.Source.Id], record)
-		} else if !b.store(record, now, isCopy) {
+		if isCopy := r.result == outcome.Declined && c != last; !b.store(record, now, isCopy) {
 			return errNotStored
 		}
 		r.Payment.AddOutcome(c, o)
 	}
-	for _, c := range r.Checks {
-		// A repeated outcome that a later one has superseded is not sent to the sibling again.
-		if !r.isLocal(c) && (r.isCurrent() || slices.Contains(r.added, c)) {
-			result.PeerAnswers = append(result.PeerAnswers, c.Source)
-		} else {
-			result.Decisions++
-		}
-	}
 	b.added.add(r)
-	if last != nil {
-		result.lastCheck = last.Source
-	}
 	b.archive.updateCounters(r)
 	// The outcome is stored, so its copy must not depend on whether the caller still waits.
-	err := b.archive.keepPayment(context.WithoutCancel(ctx), r, now)
-	if err != nil {
-		result.Decisions = 0
-	}
-	return err
+	return b.archive.keepPayment(context.WithoutCancel(ctx), r, now)
 }
 
 // store returns false if the outcome cannot be stored. For isCopy, see [checklog.IsCopy].
@@ -177,7 +134,8 @@ type outcomeReport struct {
 	assignment
 	reported *apiv1.PaymentOutcome
 	result   outcome.Result
-	local    []*apiv1.Decision
+	// isCopy marks a replayed decline that counts with a later check; see [checklog.IsCopy].
+	isCopy bool
 
 	added           []*stored.Check // the checks that lacked the outcome
 	oldFinding      payment.Outcome
@@ -189,8 +147,6 @@ type outcomeReport struct {
 func (r *outcomeReport) noteBefore() {
 	r.oldFinding, r.oldFraudSinceMs, r.oldCounted = r.Payment.Finding(), r.Payment.FraudSinceMs(), r.Payment.Counted()
 }
-
-func (r *outcomeReport) isLocal(c *stored.Check) bool { return slices.Contains(r.local, c.Source) }
 
 // lastCheck returns the last counted check that gets the outcome, or nil. Rows of a file that was checked again
 // are no retries.
@@ -223,7 +179,7 @@ func (r *outcomeReport) isCurrent() bool { return r.current() == r.result }
 // Otherwise an approval would split its payment.
 func (r *outcomeReport) timeToStore(now int64) int64 {
 	for _, c := range r.Payment.Checks {
-		if !r.isLocal(c) || !slices.Contains(r.Checks, c) {
+		if c.AtMs > now || !slices.Contains(r.Checks, c) {
 			now = max(now, c.AtMs+1)
 		}
 	}

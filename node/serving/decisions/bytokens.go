@@ -64,7 +64,7 @@ func (a *Archive) newestRecordsOf(ctx context.Context, subject *apiv1.Subject, l
 	for _, log := range []*recordlog.Log{a.logs.Advised, a.logs.Allowed} {
 		for _, asked := range subject.Tokens {
 			token, count := risk.Token(asked.Token), 0
-			err := log.Find(ctx, checklog.TokenKey(token), func(_ recordlog.Position, at int64, record []byte) bool {
+			err := log.Find(ctx, checklog.TokenKey(token), func(_ string, at int64, record []byte) bool {
 				if !checklog.IsFor(checklog.Decisions, record) {
 					return true
 				}
@@ -115,7 +115,7 @@ func (a *Archive) decodeBriefly(ctx context.Context, records []timedRecord, outc
 
 func (a *Archive) coverage(ctx context.Context, subject *apiv1.Subject, institution string) (c *apiv1.Coverage, err error) {
 	c = &apiv1.Coverage{KeptFromMs: a.CompleteSince(), OutcomesFromMs: a.OutcomesSince()}
-	if oldest := a.oldestAnswerTime(); oldest != math.MaxInt64 {
+	if oldest := a.OldestTime(); oldest != math.MaxInt64 {
 		c.OldestMs = oldest
 	}
 	probe := blindSpot{epochs: searchedKeysOf(subject).epochs, institution: []byte(institution)}
@@ -160,7 +160,7 @@ const maxProbedRecords = 1000
 func (b blindSpot) lastAnswerBefore(ctx context.Context, log *recordlog.Log, before int64) (last int64) {
 	count, isBlind := 0, false
 	// The search in the index has already met any error.
-	_ = log.Scan(ctx, 0, before, 0, func(_ recordlog.Position, at int64, record []byte) bool {
+	_ = log.Scan(ctx, 0, before, func(_ string, at int64, record []byte) bool {
 		count, last = count+1, at
 		switch {
 		case !isDecision(record):

@@ -14,16 +14,15 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// An outcome is stored with each check of its payment, at any of the institution's nodes, and may reach them
+// An outcome is stored with each check of its payment, and may reach them
 // on different days. It must change the counters once, so this file compares the whole payment before and
 // after the outcome.
 
-// updateCounters calls the archive's callbacks. If only other nodes store the outcome, they do that.
+// updateCounters calls the archive's callbacks.
 func (a *Archive) updateCounters(r *outcomeReport) {
 	a.countersLock.Lock()
 	defer a.countersLock.Unlock()
 	switch {
-	case !slices.ContainsFunc(r.Checks, r.isLocal):
 	case r.result.IsAuthorization():
 		a.reportAuthorization(r)
 		a.reportDecline(r)
@@ -33,23 +32,29 @@ func (a *Archive) updateCounters(r *outcomeReport) {
 	}
 }
 
+// countStored updates the counters for an outcome that is already stored with the checks of r. Their payment must
+// still lack it.
+func (a *Archive) countStored(r *outcomeReport) {
+	r.result, r.added = outcome.Parse(r.reported.Result), r.Checks
+	r.noteBefore()
+	for _, c := range r.Checks {
+		r.Payment.AddOutcome(c, stored.OutcomeOf(r.reported))
+	}
+	a.updateCounters(r)
+}
+
 // isCounted reports whether the counters have counted the check as a payment.
 func isCounted(c *stored.Check) bool {
 	return c.IsPayment() && c.Source.Answer.GetOtherInstitution() == nil
 }
 
-// isForLaterCheck reports whether another node has forwarded the outcome, and has named a later check than c.
-func (r *outcomeReport) isForLaterCheck(c *stored.Check) bool {
-	return r.reported.DecisionId != "" && c.AtMs < r.reported.PaidFromMs
-}
-
-// reportDecline counts a decline if this node has the last check before it.
+// reportDecline counts a decline with the last check before it.
 func (a *Archive) reportDecline(r *outcomeReport) {
 	last := r.lastCheck()
 	if a.OnReport == nil || r.result != outcome.Declined || last == nil {
 		return
 	}
-	if !r.isLocal(last) || r.isForLaterCheck(last) || last.IsRefused() || !slices.Contains(r.added, last) {
+	if r.isCopy || last.IsRefused() || !slices.Contains(r.added, last) {
 		return
 	}
 	// Several late declines can reach the same check. There cannot be more of them than checks.
@@ -66,8 +71,8 @@ func countDeclines(d *apiv1.Decision) int {
 func (a *Archive) reportFinding(r *outcomeReport) {
 	finding := r.Payment.Finding().Result.String()
 	if a.OnFinding != nil {
-		local := prefer(filter(r.Checks, r.isLocal), func(c *stored.Check) bool { return slices.Contains(r.Payment.Checks, c) })
-		a.OnFinding(local[len(local)-1].Source, finding)
+		checks := prefer(r.Checks, func(c *stored.Check) bool { return slices.Contains(r.Payment.Checks, c) })
+		a.OnFinding(checks[len(checks)-1].Source, finding)
 	}
 	if a.OnPaymentFinding != nil && slices.ContainsFunc(r.Payment.Checks, isCounted) {
 		a.OnPaymentFinding(asCounted(r.Payment), r.oldFinding.Result.String(), finding)

@@ -9,7 +9,6 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
-	"github.com/risknet/risknet/node/base/recordlog"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
 )
@@ -18,7 +17,7 @@ import (
 func (n *storyNode) replayOutcomes(onReport func(*apiv1.Decision, check.Report)) {
 	n.t.Helper()
 	var records [][]byte
-	err := n.logs.Outcomes.Scan(n.t.Context(), 0, math.MaxInt64, 0, func(_ recordlog.Position, _ int64, record []byte) bool {
+	err := n.logs.Outcomes.Scan(n.t.Context(), 0, math.MaxInt64, 0, func(_ string, _ int64, record []byte) bool {
 		records = append(records, slices.Clone(record))
 		return true
 	})

@@ -5,7 +5,6 @@ import (
 	"math"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/node/base/recordlog"
 )
 
 // Once a day, the hub (the institution that administers the network) asks how many payments the
@@ -25,7 +24,7 @@ func (a *Archive) RecordDailyAnswer(q *apiv1.AskedQuestion) bool {
 
 // DailyAnswers returns up to limit daily answers since the given time, newest first.
 func (a *Archive) DailyAnswers(ctx context.Context, since int64, limit int) (list []*apiv1.AskedQuestion, err error) {
-	err = a.logs.Questions.FindBetween(ctx, dailyAnswerKey, since, math.MaxInt64, func(_ recordlog.Position, _ int64, record []byte) bool {
+	err = a.logs.Questions.FindBetween(ctx, dailyAnswerKey, since, math.MaxInt64, func(_ string, _ int64, record []byte) bool {
 		if q := readQuestion(record); q != nil {
 			q.AnsweredBy = a.node
 			list = append(list, q)

@@ -12,6 +12,8 @@
 //	findings   copies of the payments with a finding; it has no quota, and takes its space from allowed
 //	questions  the hub's queries about past answers; the hub operates the network
 //
+// All but the last also hold copies of the records of the node's siblings; see package copies.
+//
 // A record consists of a one-byte kind followed by data. The first two logs also contain gap
 // records, which count the answers that could not be stored. Look-back alerts read the same two logs, through
 // package checklog.
@@ -25,7 +27,9 @@
 //	quota.go              the time and disk space of each log
 //	lookup.go, filter.go  find decisions by id, transaction, outcome or time
 //	outcomes.go, batch.go record how payments ended
-//	assignment.go         finds the payment of an outcome
+//	assignment.go         finds the payment of an outcome; sharedids.go, if many shops use its id
+//	waiting.go            keeps an outcome whose payment may be at a sibling that is down
+//	copiedoutcomes.go     counts the outcomes that siblings have stored
 //	unfinished.go         keeps the checks that await an outcome in memory
 //	searchperiod.go       bounds the search for the payment of an authorization
 //	findings.go           keeps findings with their payments; findingsearch.go finds them
@@ -36,7 +40,6 @@
 //	refused.go            reads refused payments, to count their outcomes
 //	advised.go            reads answers stricter than allow, to re-check them after a rule change
 //	questions.go          records the hub's questions
-//	merge.go              merges the result pages of several nodes
 //
 // # Reasons
 //
@@ -50,8 +53,8 @@
 //     TestTheTableAndTheSearchAgree compares the two.
 //   - A search by time or subject skips the copies in the findings log, because frauds without the payments
 //     around them would distort every share.
-//   - A finding can change a habit months after the counters have forgotten the payment. The decisions on all
-//     the institution's nodes therefore determine whether the habit includes the amount.
+//   - A finding can change a habit months after the counters have forgotten the payment. The decisions
+//     therefore determine whether the habit includes the amount.
 //   - Earlier releases stored a copy of an outcome with each of a customer's attempts. Readers drop the extra
 //     copies of an authorization result. The copies of a finding remain, and one confirmed_good clears them
 //     all.

@@ -44,7 +44,7 @@ func (l *Logs) keepAll(ctx context.Context, result outcome.Result) error {
 
 func (l *Logs) keepEarlier(ctx context.Context, id ID, at int64) error {
 	records, err := l.readRecords(ctx, id)
-	if err != nil || len(records.uncopied) == 0 && records.decisionCopiedAt >= at {
+	if err != nil || len(records.uncopied()) == 0 && records.decisionCopiedAt >= at {
 		return err
 	}
 	d, err := (&Archive{logs: l}).findOfAnyInstitution(ctx, id)

@@ -176,3 +176,19 @@ func (f *Filter) matchesSubject(subjects []*apiv1.Subject) bool {
 		})
 	})
 }
+
+// maxPageBytes is the maximum size of a page. By default, a gRPC client accepts 4 MiB.
+const maxPageBytes = 2 << 20
+
+// cutPage truncates a page that exceeds limit decisions or maxPageBytes, and sets its cursor
+// accordingly.
+func cutPage(page *apiv1.ListDecisionsResponse, limit int) {
+	size := 0
+	for i, d := range page.Decisions {
+		if size += d.SizeVT(); i > 0 && (i == limit || size > maxPageBytes) {
+			page.Decisions = page.Decisions[:i]
+			page.Next = page.Decisions[i-1].Id
+			return
+		}
+	}
+}

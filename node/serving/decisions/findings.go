@@ -26,20 +26,22 @@ var errNotStored = problem.Errorf("result: this node cannot store the result rig
 type outcomeRecord struct {
 	timedRecord
 	outcome *apiv1.PaymentOutcome
+	origin  string
+	isKept  bool // the Findings log has it
 }
 
 // decisionRecords is the content of both logs for one decision.
 type decisionRecords struct {
-	copied, uncopied []outcomeRecord // in the order in which they were appended
+	records          []outcomeRecord // each outcome once, in chronological order
 	decisionCopiedAt int64           // zero if Findings lacks the decision
 }
 
 func (l *Logs) readRecords(ctx context.Context, id ID) (r decisionRecords, err error) {
 	idText := id.String()
 	read := func(log *recordlog.Log) (records []outcomeRecord, err error) {
-		err = log.FindBetween(ctx, id.Key(), id.Time()-dayMillis, math.MaxInt64, func(_ recordlog.Position, at int64, data []byte) bool {
+		err = log.FindBetween(ctx, id.Key(), id.Time()-dayMillis, math.MaxInt64, func(origin string, at int64, data []byte) bool {
 			if o := readOutcome(data); o.GetDecisionId() == idText {
-				records = append(records, outcomeRecord{timedRecord{at, bytes.Clone(data)}, o})
+				records = append(records, outcomeRecord{timedRecord{at, bytes.Clone(data)}, o, origin, log == l.Findings})
 			} else if isDecision(data) && bytes.Contains(data, []byte(idText)) {
 				r.decisionCopiedAt = max(r.decisionCopiedAt, at)
 			}
@@ -48,13 +50,22 @@ func (l *Logs) readRecords(ctx context.Context, id ID) (r decisionRecords, err e
 		slices.Reverse(records)
 		return records, err
 	}
-	if r.uncopied, err = read(l.Outcomes); err != nil {
+	originals, err := read(l.Outcomes)
+	if err != nil {
 		return r, err
 	}
-	r.copied, err = read(l.Findings)
-	for _, copied := range r.copied {
-		if i := slices.IndexFunc(r.uncopied, copied.equals); i >= 0 {
-			r.uncopied = slices.Delete(r.uncopied, i, i+1)
+	all, err := read(l.Findings)
+	for _, original := range originals {
+		if i := slices.IndexFunc(all, original.equals); i >= 0 {
+			all[i].origin = original.origin
+		} else {
+			all = append(all, original)
+		}
+	}
+	slices.SortStableFunc(all, func(a, b outcomeRecord) int { return cmp.Compare(a.outcome.AtMs, b.outcome.AtMs) })
+	for _, record := range all {
+		if !record.repeats(r.records) {
+			r.records = append(r.records, record)
 		}
 	}
 	return r, err
@@ -64,13 +75,29 @@ func (r outcomeRecord) equals(other outcomeRecord) bool {
 	return r.at == other.at && bytes.Equal(r.data, other.data)
 }
 
-// outcomes returns each outcome once, in chronological order.
+// repeats reports whether another node has stored the same report among the earlier records. That happens if a caller
+// fails over before the first record is copied. Each node has stamped a report without a time with its own.
+func (r outcomeRecord) repeats(earlier []outcomeRecord) bool {
+	isStamped := func(r outcomeRecord) bool { return r.outcome.AtMs >= r.at }
+	for i, other := range earlier {
+		isAlike := other.origin != r.origin && other.outcome.Result == r.outcome.Result && other.outcome.Note == r.outcome.Note
+		hasNoTime := i == len(earlier)-1 && isStamped(r) && isStamped(other)
+		if r.equals(other) || isAlike && (hasNoTime || hasSameTime(other.outcome, r.outcome)) {
+			return true
+		}
+	}
+	return false
+}
+
 func (r *decisionRecords) outcomes() (outcomes []*apiv1.PaymentOutcome) {
-	for _, record := range slices.Concat(r.copied, r.uncopied) {
+	for _, record := range r.records {
 		outcomes = append(outcomes, record.outcome)
 	}
-	sortOutcomes(outcomes)
 	return outcomes
+}
+
+func (r *decisionRecords) uncopied() []outcomeRecord {
+	return filter(r.records, func(record outcomeRecord) bool { return !record.isKept })
 }
 
 // hasSpaceForRoutineFindings bounds the confirmed_good findings that correct neither a fraud nor a stop. An
@@ -87,12 +114,12 @@ func (l *Logs) shouldKeep(p *stored.Payment) bool {
 	return wasFraud || p.IsStopped() || l.hasSpaceForRoutineFindings()
 }
 
-// keepPayment copies this node's part of a payment with a finding. A repeated report completes a failed copy.
+// keepPayment copies a payment with a finding. A repeated report completes a failed copy.
 func (a *Archive) keepPayment(ctx context.Context, r *outcomeReport, now int64) error {
 	if !a.logs.shouldKeep(r.Payment) {
 		return nil
 	}
-	for _, c := range filter(r.Payment.AllChecks(), r.isLocal) {
+	for _, c := range r.Payment.AllChecks() {
 		id, err := ParseID(c.Source.Id)
 		if err != nil {
 			return err
@@ -124,7 +151,7 @@ func (l *Logs) copyRecords(ctx context.Context, id ID, d *apiv1.Decision, at int
 		}
 	}
 	// If we crash here, the next start copies the outcomes.
-	for _, r := range records.uncopied {
+	for _, r := range records.uncopied() {
 		if err := l.writeCopy(r.at, [2]uint64{id.Key(), resultKey(r.outcome.Result)}, r.data); err != nil {
 			return err
 		}
@@ -134,7 +161,7 @@ func (l *Logs) copyRecords(ctx context.Context, id ID, d *apiv1.Decision, at int
 
 func (l *Logs) copyDecision(id ID, d *apiv1.Decision, at int64) error {
 	d = proto.CloneOf(d)
-	d.Id, d.AtMs, d.Node = "", 0, ""
+	d.Id, d.AtMs = "", 0
 	d.Outcomes, d.OutcomesDeleted = nil, false
 	data, err := d.MarshalVT()
 	if err != nil {

@@ -40,12 +40,12 @@ func (f *Filter) storedResult() outcome.Result {
 	return outcome.Parse(f.req.Outcome)
 }
 
-// addCopies adds the copied decisions with a key, unless s.found has them.
-func (s *search) addCopies(ctx context.Context, key uint64, from int64) error {
-	err := s.archive.logs.Findings.FindBetween(ctx, key, from-dayMillis, math.MaxInt64, func(_ recordlog.Position, _ int64, record []byte) bool {
+// addCopies adds the copied decisions with a key whose findings precede to, unless s.found has them.
+func (s *search) addCopies(ctx context.Context, key uint64, from, to int64) error {
+	err := s.archive.logs.Findings.FindBetween(ctx, key, from-dayMillis, to, func(origin string, _ int64, record []byte) bool {
 		d := s.archive.decodeDecision(record)
 		if d != nil && !slices.ContainsFunc(s.found, func(other *apiv1.Decision) bool { return other.Id == d.Id }) {
-			s.add(ctx, d.AtMs, record)
+			s.add(ctx, origin, d.AtMs, record)
 		}
 		return s.err == nil
 	})
@@ -99,7 +99,7 @@ func (s *search) addCopiesOf(ctx context.Context, ids []ID) error {
 			s.next = s.lastCopy.String()
 			return nil
 		}
-		if err := s.addCopies(ctx, id.Key(), id.Time()); err != nil {
+		if err := s.addCopies(ctx, id.Key(), id.Time(), math.MaxInt64); err != nil {
 			return err
 		}
 		s.budget -= decodeCost
@@ -111,7 +111,7 @@ func (s *search) addCopiesOf(ctx context.Context, ids []ID) error {
 // findIDs returns the decision ids of the outcomes with a key, newest first, as far as they can be on this page.
 func (s *search) findIDs(ctx context.Context, log *recordlog.Log, key uint64, maxRecords int) (ids []ID, isComplete bool, err error) {
 	recordCount := 0
-	err = log.FindBetween(ctx, key, s.from-dayMillis, math.MaxInt64, func(_ recordlog.Position, _ int64, record []byte) bool {
+	err = log.FindBetween(ctx, key, s.from-dayMillis, math.MaxInt64, func(_ string, _ int64, record []byte) bool {
 		recordCount++
 		if o := readOutcome(record); o != nil && (s.belowID == "" || o.DecisionId < s.belowID) {
 			if id, err := ParseID(o.DecisionId); err == nil && s.from <= id.Time() && id.Time() < s.to {

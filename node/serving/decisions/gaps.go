@@ -80,7 +80,7 @@ func (r gapReader) countMissing(ctx context.Context, log *recordlog.Log, from, t
 	}
 	gaps := cached.gaps
 	if from < cached.since {
-		err = log.FindBetween(ctx, gapKey, from, cached.since, func(_ recordlog.Position, _ int64, record []byte) bool {
+		err = log.FindBetween(ctx, gapKey, from, cached.since, func(_ string, _ int64, record []byte) bool {
 			if gap, isGap, err := ReadGap(record); isGap && err == nil {
 				gaps = append(gaps, gap)
 			}

@@ -13,7 +13,7 @@ import (
 	"github.com/risknet/risknet/node/serving/checklog"
 )
 
-// The history of a node is its stored checks and outcomes in the order of time. A trial rebuilds counters from it.
+// The history is the stored checks and outcomes in the order of time. A trial rebuilds counters from it.
 
 // historyPageBytes is roughly how much each log adds to a page. A page never ends within a millisecond.
 const historyPageBytes = 1 << 20
@@ -26,7 +26,7 @@ func mayBeCheckOf(institution, record []byte) bool {
 // SurveyHistory reports how many checks of an institution are stored, and which are missing. recorder may be nil.
 func (a *Archive) SurveyHistory(ctx context.Context, req *apiv1.SurveyHistoryRequest, institution string, recorder *Recorder) (*apiv1.HistorySurvey, error) {
 	survey := &apiv1.HistorySurvey{KeptFromMs: a.CompleteSince(), OutcomesFromMs: a.OutcomesSince()}
-	if oldest := a.oldestAnswerTime(); oldest != math.MaxInt64 {
+	if oldest := a.OldestTime(); oldest != math.MaxInt64 {
 		survey.OldestMs = oldest
 	}
 	addGap := func(from, to int64, checks uint64) {
@@ -40,7 +40,7 @@ func (a *Archive) SurveyHistory(ctx context.Context, req *apiv1.SurveyHistoryReq
 	name, gaps := []byte(institution), gapReader{}
 	for _, log := range []*recordlog.Log{a.logs.Advised, a.logs.Allowed} {
 		count := uint32(0)
-		err := log.Scan(ctx, req.FromMs, req.ToMs, 0, func(_ recordlog.Position, at int64, record []byte) bool {
+		err := log.Scan(ctx, req.FromMs, req.ToMs, func(_ string, at int64, record []byte) bool {
 			if !mayBeCheckOf(name, record) {
 				return true
 			}
@@ -68,16 +68,17 @@ func (a *Archive) SurveyHistory(ctx context.Context, req *apiv1.SurveyHistoryReq
 // historyPart selects the records that one log adds to the history.
 type historyPart struct {
 	log      *recordlog.Log
+	origin   string
 	until    int64
 	isWanted func(record []byte) bool
 }
 
 func (p historyPart) each(from, to int64, visit recordlog.Visit) error {
-	segments, err := p.log.Segments(max(from, p.log.CompleteSince()), min(to, p.until))
+	segments, err := p.log.Segments(max(from, p.log.ExpiredBefore()), min(to, p.until))
 	if err != nil {
 		return err
 	}
-	for _, segment := range segments {
+	for _, segment := range filter(segments, func(s recordlog.Segment) bool { return s.Origin() == p.origin }) {
 		if err := segment.Each(visit); err != nil {
 			return err
 		}
@@ -103,16 +104,23 @@ func (p historyPart) findPageEnd(from, to int64) (int64, error) {
 	return to, err
 }
 
-// ReadHistory returns the first page of a period. It includes the records of the node's guests.
-func (a *Archive) ReadHistory(req *apiv1.ReadHistoryRequest) (page *apiv1.HistoryPage, err error) {
+// Origins returns the names of the nodes whose records the logs may have, starting with this one.
+func (a *Archive) Origins() []string {
+	others := slices.Concat(a.logs.Allowed.Origins(), a.logs.Advised.Origins(), a.logs.Outcomes.Origins(), a.logs.Findings.Origins())
+	slices.Sort(others)
+	return slices.Insert(slices.Compact(others), 0, a.logs.news.node)
+}
+
+// ReadHistory returns the first page of one node's records in a period. It includes those of guests.
+func (a *Archive) ReadHistory(origin string, req *apiv1.ReadHistoryRequest) (page *apiv1.HistoryPage, err error) {
 	cores.BeginWork()
 	defer cores.EndWork()
 	var parts []historyPart
 	if !req.OnlyOutcomes {
 		isCheck := func(record []byte) bool { return mayBeCheckOf(nil, record) }
-		parts = []historyPart{{a.logs.Allowed, math.MaxInt64, isCheck}, {a.logs.Advised, math.MaxInt64, isCheck}}
+		parts = []historyPart{{a.logs.Allowed, origin, math.MaxInt64, isCheck}, {a.logs.Advised, origin, math.MaxInt64, isCheck}}
 	}
-	parts = append(parts, historyPart{a.logs.Outcomes, math.MaxInt64, isOutcomeOrUnverified}, historyPart{a.logs.Findings, a.OutcomesSince(), checklog.IsOutcome})
+	parts = append(parts, historyPart{a.logs.Outcomes, origin, math.MaxInt64, isOutcomeOrUnverified}, historyPart{a.logs.Findings, origin, a.OutcomesSince(), checklog.IsOutcome})
 	page = &apiv1.HistoryPage{ToMs: req.ToMs}
 	for _, part := range parts {
 		if page.ToMs, err = part.findPageEnd(req.FromMs, page.ToMs); err != nil {

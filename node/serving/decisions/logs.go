@@ -20,6 +20,9 @@ import (
 // Options configures the logs.
 type Options struct {
 	Logger *slog.Logger
+	// Node and NodeID name the node that writes the logs.
+	Node   string
+	NodeID NodeIDPrefix
 	Keep   time.Duration // retention period
 	// KeepAllowed is the retention period of "allow" answers. Zero means Keep.
 	KeepAllowed time.Duration
@@ -58,6 +61,8 @@ type Logs struct {
 	copyLocks           *keyLocks   // by decision id; a pointer keeps Logs comparable
 	hasAllFrauds        atomic.Bool // Findings has every fraud and chargeback that Outcomes has
 
+	nodeID            NodeIDPrefix
+	news              *outcomeNews
 	unfinished        *unfinishedChecks
 	growth            *growth
 	keep, keepAllowed time.Duration
@@ -68,6 +73,7 @@ type Logs struct {
 func Open(dir string, o Options) (*Logs, error) {
 	l := &Logs{keep: o.Keep, keepAllowed: cmp.Or(o.KeepAllowed, o.Keep), journal: o.Journal, copyLocks: &keyLocks{}, growth: newGrowth(&o)}
 	l.logger, l.routineFindingBytes = cmp.Or(o.Logger, slog.Default()), o.Bytes/8
+	l.nodeID, l.news = o.NodeID, &outcomeNews{node: o.Node}
 	l.unfinished = &unfinishedChecks{generationBytes: o.UnfinishedBytes / 2}
 	var err error
 	open := func(name string, options recordlog.Options) (log *recordlog.Log) {
@@ -84,13 +90,16 @@ func Open(dir string, o Options) (*Logs, error) {
 	}
 	allowed, advised := o.LogOptions("allowed"), o.LogOptions("advised")
 	allowed.OnWrite, advised.OnWrite = l.unfinished.add, l.unfinished.addAdvised
+	allowed.OnCopy, advised.OnCopy = l.journal.NoteCopy, l.journal.NoteCopy
+	outcomes := o.LogOptions("outcomes")
+	outcomes.OnCopy = l.noteCopiedOutcome
 	l.Advised = open("advised", advised)
 	if l.keepsDecisions() {
-		l.Outcomes = open("outcomes", o.LogOptions("outcomes"))
+		l.Outcomes = open("outcomes", outcomes)
 		l.Findings = open("findings", o.LogOptions("findings"))
 		l.Questions = open("questions", o.LogOptions("questions"))
 	}
-	extraBytes, outcomeQuota := allowed.ExtraBytes, o.LogOptions("outcomes").MaxBytes
+	extraBytes, outcomeQuota := allowed.ExtraBytes, outcomes.MaxBytes
 	allowed.ExtraBytes = func() int64 { return extraBytes() + l.unusedBytes(outcomeQuota+l.growth.share.Load()) }
 	l.Allowed = open("allowed", allowed)
 	if err != nil {
@@ -99,6 +108,7 @@ func Open(dir string, o Options) (*Logs, error) {
 	if l.journal != nil {
 		l.journal.Logs = []*recordlog.Log{l.Allowed, l.Advised}
 	}
+	l.news.ownSince = l.Allowed.OwnSince()
 	l.measureGrowth()
 	return l, nil
 }

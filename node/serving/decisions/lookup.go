@@ -19,7 +19,7 @@ import (
 	"github.com/risknet/risknet/risk/payment"
 )
 
-// Archive searches the decisions stored on one node. A decision is the answer to a check, together
+// Archive searches the decisions that a node has made or copied. A decision is the answer to a check, together
 // with its inputs. Every lookup is restricted to one institution.
 //
 // Decisions are kept in two logs. Allowed holds the "allow" answers, and Advised holds the stricter
@@ -32,13 +32,16 @@ type Archive struct {
 	// containsPersonalData reports whether a text contains a phone number, a card number or the
 	// like.
 	containsPersonalData func(string) bool
+	// Siblings may be nil if the institution has no other nodes.
+	Siblings Siblings
+
 	// OnFinding, if not nil, is called when a finding is reported. A finding is a later verdict on
 	// a payment, such as confirmed_fraud; approved and declined are not findings. The argument d is
 	// the payment's last answer. Its Outcomes do not include the new finding yet. OnFinding is not
 	// called if another finding takes precedence.
 	OnFinding func(d *apiv1.Decision, result string)
 	// OnPaymentFinding, if not nil, is called like OnFinding, but for the payment as a whole. last is the
-	// payment's last answer at any of the institution's nodes. oldResult is the latest finding of any
+	// payment's last answer. oldResult is the latest finding of any
 	// of its answers before this one, or "".
 	OnPaymentFinding func(last *apiv1.Decision, oldResult, newResult string)
 	// OnAuthorization, if not nil, is called like OnFinding for approved and declined, but with each
@@ -49,7 +52,7 @@ type Archive struct {
 	OnAuthorization func(d *apiv1.Decision, result string, before payment.Counted)
 	// OnReport, if not nil, is called for a new decline or fraud, and for the withdrawal of a fraud.
 	OnReport func(d *apiv1.Decision, report check.Report)
-	// OnNewOutcomes, if not nil, is called after a batch of outcomes, with this node's decisions that the batch has
+	// OnNewOutcomes, if not nil, is called after a batch of outcomes, with the decisions that the batch has
 	// marked as approved or as frauds. It does not block other batches.
 	OnNewOutcomes func(ctx context.Context, approved, frauds []*apiv1.Decision)
 
@@ -73,6 +76,11 @@ func (e *NotFoundError) Error() string { return e.text }
 // newNotFoundError returns a [NotFoundError] whose text consists of the clauses.
 func newNotFoundError(clauses ...i18n.Text) error {
 	return &NotFoundError{joinClauses(clauses, i18n.Text.String, "; "), joinClauses(clauses, i18n.Text.Chinese, "；")}
+}
+
+// With returns the error with one more clause.
+func (e *NotFoundError) With(clause i18n.Text) error {
+	return newNotFoundError(i18n.Pair("%[1]s", "%[2]s", e.text, e.chinese), clause)
 }
 
 // Chinese is like Error, but in Chinese.
@@ -130,9 +138,9 @@ func (a *Archive) findOfAnyInstitution(ctx context.Context, id ID) (found *apiv1
 		if log == a.logs.Findings { // a copy has the time of its finding
 			from, to = from-dayMillis, math.MaxInt64
 		}
-		err := log.FindBetween(ctx, id.Key(), from, to, func(_ recordlog.Position, _ int64, record []byte) bool {
+		err := log.FindBetween(ctx, id.Key(), from, to, func(origin string, _ int64, record []byte) bool {
 			if d := a.decodeAnyCheck(record); d != nil && d.Id == idText {
-				found = d
+				found, d.Node = d, cmp.Or(d.Node, origin, a.node)
 			}
 			return found == nil
 		})
@@ -206,7 +214,7 @@ func (a *Archive) restoreFields(d *apiv1.Decision) *apiv1.Decision {
 	if err != nil {
 		return nil
 	}
-	d.Id, d.AtMs, d.Node = d.Answer.DecisionId, id.Time(), a.node
+	d.Id, d.AtMs = d.Answer.DecisionId, id.Time()
 	return d
 }
 
@@ -236,7 +244,7 @@ func (a *Archive) List(ctx context.Context, f *Filter) (*apiv1.ListDecisionsResp
 	response.KeptFromMs = max(response.AllowedFromMs, response.AdvisedFromMs)
 	response.SearchedFromMs = s.searchedFrom
 	response.OutcomesFromMs = a.OutcomesSince()
-	CutPage(response, f.limit)
+	cutPage(response, f.limit)
 	for _, d := range response.Decisions {
 		if err := a.addOutcomes(ctx, d); err != nil {
 			return nil, err
@@ -294,11 +302,11 @@ func (s *search) findByTransactionID(ctx context.Context) (isComplete bool, err 
 	if isComplete, err = s.findByKey(ctx, key, s.from, s.to); err != nil || !isComplete {
 		return false, err
 	}
-	return true, s.addCopies(ctx, key, s.from)
+	return true, s.addCopies(ctx, key, s.from, math.MaxInt64)
 }
 
 // add appends the record's decision to s.found if the decision matches the filter.
-func (s *search) add(ctx context.Context, recordTime int64, record []byte) {
+func (s *search) add(ctx context.Context, origin string, recordTime int64, record []byte) {
 	s.budget--
 	if !s.hasRequiredTexts(record) {
 		return
@@ -320,6 +328,7 @@ func (s *search) add(ctx context.Context, recordTime int64, record []byte) {
 			return
 		}
 	}
+	d.Node = cmp.Or(d.Node, origin, s.archive.node)
 	s.found = append(s.found, d)
 }
 
@@ -354,9 +363,9 @@ func newestFirst(a, b *apiv1.Decision) int { return strings.Compare(b.Id, a.Id) 
 func (s *search) findByKey(ctx context.Context, key uint64, from, to int64) (isComplete bool, err error) {
 	recordCount := 0
 	for _, log := range s.logs {
-		err := log.FindBetween(ctx, key, from, to, func(_ recordlog.Position, recordTime int64, record []byte) bool {
+		err := log.FindBetween(ctx, key, from, to, func(origin string, recordTime int64, record []byte) bool {
 			recordCount++
-			s.add(ctx, recordTime, record)
+			s.add(ctx, origin, recordTime, record)
 			return s.err == nil && recordCount < maxRecordsPerKey
 		})
 		if err = cmp.Or(err, s.err); err != nil {
@@ -442,8 +451,8 @@ func (s *search) readWindow(ctx context.Context, from, to int64) (window *search
 	window = &search{Filter: s.Filter, archive: s.archive, budget: maxWindowWork, searchedFrom: s.searchedFrom}
 	stoppedAt = from
 	for _, log := range s.logs {
-		err := log.ScanWith(ctx, window.shortcut(to), from, to, 0, func(_ recordlog.Position, recordTime int64, record []byte) bool {
-			window.add(ctx, recordTime, record)
+		err := log.ScanWith(ctx, window.shortcut(to), from, to, func(origin string, recordTime int64, record []byte) bool {
+			window.add(ctx, origin, recordTime, record)
 			if window.budget <= 0 && to-from > 1 {
 				stoppedAt = max(from+1, min(recordTime, to-1))
 			}

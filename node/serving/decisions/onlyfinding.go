@@ -54,7 +54,7 @@ func (a *Archive) lacksDecision(o *apiv1.PaymentOutcome, answers []*apiv1.Decisi
 func (a *Archive) decisionFromFinding(o *apiv1.PaymentOutcome, institution string) *apiv1.Decision {
 	at := paidAt(o, a.now())
 	d := &apiv1.Decision{
-		Institution: institution, OnlyFinding: true,
+		Institution: institution, Node: a.node, OnlyFinding: true,
 		Payment: &apiv1.Payment{TransactionId: truncate(o.TransactionId), TimeMs: at, Phase: risk.PhasePost.String()},
 	}
 	for _, s := range o.Subjects {
@@ -68,20 +68,19 @@ func (a *Archive) decisionFromFinding(o *apiv1.PaymentOutcome, institution strin
 		}
 		d.Subjects = append(d.Subjects, subject)
 	}
-	// A hash takes the place of the node and the counter, so a retry after a failed write gets the same id.
-	hash := sha256.Sum256(fmt.Appendln(nil, a.node, institution, o.TransactionId, stored.PartiesOf(d.Subjects)))
+	// A hash takes the place of the node and the counter, so a retry gets the same id at every node.
+	hash := sha256.Sum256(fmt.Appendln(nil, institution, o.TransactionId, stored.PartiesOf(d.Subjects)))
 	d.Answer = &apiv1.CheckResponse{DecisionId: fmt.Sprintf("%012x%x", at, hash[:10])}
 	return a.restoreFields(d)
 }
 
-// assignWithoutDecision is findPayment for a finding whose payment no reachable node has.
-func (b *outcomeBatch) assignWithoutDecision(o *apiv1.PaymentOutcome) (local []*apiv1.Decision, to []assignment, err error) {
-	if b.lacksPeer {
-		return nil, nil, nil // that node may have the decision, or an earlier finding
+// assignWithoutDecision is findPayment for a finding whose payment is not stored.
+func (b *outcomeBatch) assignWithoutDecision(o *apiv1.PaymentOutcome) ([]assignment, error) {
+	if b.history != complete {
+		return nil, errInDoubt // a sibling may have the decision, or an earlier finding
 	}
 	if !outcome.Parse(o.Result).IsFraud() && !b.archive.logs.hasSpaceForRoutineFindings() {
-		return nil, nil, newNotFoundError(noDecisionText(o))
+		return nil, newNotFoundError(noDecisionText(o))
 	}
-	d := b.archive.decisionFromFinding(o, b.institution)
-	return []*apiv1.Decision{d}, []assignment{assignToDecision(o, d, nil)}, nil
+	return []assignment{assignToDecision(o, b.archive.decisionFromFinding(o, b.institution), nil)}, nil
 }

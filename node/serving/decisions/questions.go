@@ -67,7 +67,7 @@ func readQuestion(record []byte) *apiv1.AskedQuestion {
 
 // Questions returns up to limit questions since the given time, newest first.
 func (a *Archive) Questions(ctx context.Context, since int64, limit int) (questions []*apiv1.AskedQuestion, err error) {
-	err = a.logs.Questions.FindBetween(ctx, questionKey, since, math.MaxInt64, func(_ recordlog.Position, _ int64, record []byte) bool {
+	err = a.logs.Questions.FindBetween(ctx, questionKey, since, math.MaxInt64, func(_ string, _ int64, record []byte) bool {
 		if q := readQuestion(record); q != nil {
 			q.AnsweredBy = a.node
 			questions = append(questions, q)

@@ -21,7 +21,7 @@ const minQuestionsBytes = 32 << 20
 func (o *Options) LogOptions(name string) recordlog.Options {
 	options := recordlog.Options{
 		Logger: o.Logger, Retention: o.Keep, Now: o.Now, TrustedTime: o.TrustedTime, CheckDiskSpace: o.Hold,
-		FreeBytes: o.FreeBytes, Reserve: o.Reserve, Life: o.Life,
+		FreeBytes: o.FreeBytes, Reserve: o.Reserve, Life: o.Life, Node: o.Node,
 	}
 	journal := cmp.Or(o.Journal, &checklog.Log{})
 	var journalEighths int64
@@ -32,7 +32,7 @@ func (o *Options) LogOptions(name string) recordlog.Options {
 		return options
 	case "findings":
 		options.NeverReplaces = true
-		options.MoreKeys = appendHourKey
+		options.MoreKeys = appendFindingKeys
 		return options
 	case "questions":
 		options.MaxBytes = max(o.Bytes/64, minQuestionsBytes)
@@ -51,7 +51,7 @@ func (o *Options) LogOptions(name string) recordlog.Options {
 	options.Retention = cmp.Or(options.Retention, journal.Keep)
 	options.KeepOnDisk = journal.Keep
 	options.QueueBytes = answerQueueBytes
-	options.MoreKeys = checklog.AppendKeys
+	options.MoreKeys = appendCheckKeys
 	return options
 }
 

@@ -13,7 +13,6 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/internal/access/identity"
-	"github.com/risknet/risknet/node/base/recordlog"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -106,7 +105,7 @@ func TestDecisionIsFoundByIDAndTransaction(t *testing.T) {
 	}
 	for _, key := range []uint64{id.Key(), TransactionKey("T-1")} {
 		var got *apiv1.Decision
-		err := logs.Advised.Find(context.Background(), key, func(_ recordlog.Position, _ int64, data []byte) bool {
+		err := logs.Advised.Find(context.Background(), key, func(_ string, _ int64, data []byte) bool {
 			var err error
 			if got, err = ReadDecision(data); err != nil {
 				t.Error(err)
@@ -176,7 +175,7 @@ func TestSkippedAllowAnswersAreCounted(t *testing.T) {
 		t.Fatal(err)
 	}
 	var gapTotal uint64
-	err := logs.Allowed.Scan(context.Background(), 0, 1<<62, 0, func(_ recordlog.Position, _ int64, data []byte) bool {
+	err := logs.Allowed.Scan(context.Background(), 0, 1<<62, func(_ string, _ int64, data []byte) bool {
 		gap, isGap, err := ReadGap(data)
 		if err != nil {
 			t.Error(err)

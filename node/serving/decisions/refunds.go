@@ -10,6 +10,7 @@ import (
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/node/serving/checklog"
 	"github.com/risknet/risknet/risk/outcome"
+	"github.com/risknet/risknet/risk/payment"
 )
 
 // A refund carries its payment's transaction id, and so does its decline. That decline is stored with the refund, so
@@ -18,18 +19,19 @@ import (
 func isRefund(d *apiv1.Decision) bool { return d.GetPayment().GetRefund() }
 
 // findDeclinedRefund returns the last check before a decline, if that is a refund.
-func (b *outcomeBatch) findDeclinedRefund(ctx context.Context, o *apiv1.PaymentOutcome, peers, peerRefunds []*apiv1.Decision) *apiv1.Decision {
+func (b *outcomeBatch) findDeclinedRefund(ctx context.Context, o *apiv1.PaymentOutcome) *apiv1.Decision {
 	if outcome.Parse(o.Result) != outcome.Declined || o.TransactionId == "" {
 		return nil
 	}
-	from := checklog.FirstSearchFrom(o, b.archive.now())
-	local, refunds, _ := b.archive.findWithRefunds(ctx, o.TransactionId, b.institution, from) // findPayment reports the error
-	if len(refunds)+len(peerRefunds) == 0 {
+	sought := soughtOrder{o.TransactionId, b.institution, o.Subjects}
+	answers, refunds, _ := b.archive.findWithRefunds(ctx, sought, checklog.FirstSearchFrom(o, b.now())) // findPayment reports the error
+	if len(refunds) == 0 {
 		return nil
 	}
-	earlier := filter(slices.Concat(refunds, peerRefunds, local, peers), func(d *apiv1.Decision) bool {
+	reported := payment.Outcome{AtMs: cmp.Or(o.AtMs, b.receivedAt)}
+	earlier := filter(slices.Concat(refunds, answers), func(d *apiv1.Decision) bool {
 		c := stored.CheckOf(d, d)
-		return (c.IsRefund || c.IsPayment() && !c.IsPast) && !contradicts(o, d) && (o.AtMs == 0 || !c.Follows(stored.OutcomeOf(o)))
+		return (c.IsRefund || c.IsPayment() && !c.IsPast) && !contradicts(o, d) && (reported.AtMs == 0 || !c.Follows(reported))
 	})
 	if len(earlier) == 0 {
 		return nil
@@ -41,8 +43,8 @@ func (b *outcomeBatch) findDeclinedRefund(ctx context.Context, o *apiv1.PaymentO
 	return last
 }
 
-// recordForRefund stores the decline of one of this node's refunds, once.
-func (b *outcomeBatch) recordForRefund(ctx context.Context, o *apiv1.PaymentOutcome, refund *apiv1.Decision) (result OutcomeResultWithPeers) {
+// recordForRefund stores the decline of a refund, once.
+func (b *outcomeBatch) recordForRefund(ctx context.Context, o *apiv1.PaymentOutcome, refund *apiv1.Decision) (result OutcomeResult) {
 	if outcome.Parse(o.Result) != outcome.Declined {
 		result.Err = problem.Errorf("decision_id: this decision is for a refund, which can only be declined; specify the original payment's decision id or transaction id")
 		return result
@@ -52,7 +54,7 @@ func (b *outcomeBatch) recordForRefund(ctx context.Context, o *apiv1.PaymentOutc
 	}
 	now := b.archive.now()
 	record := &apiv1.PaymentOutcome{
-		DecisionId: refund.Id, TransactionId: refund.Payment.TransactionId, Result: o.Result, AtMs: cmp.Or(o.AtMs, now), Note: o.Note,
+		DecisionId: refund.Id, TransactionId: refund.Payment.TransactionId, Result: o.Result, AtMs: cmp.Or(o.AtMs, b.receivedAt, now), Note: o.Note,
 		PaidFromMs: stored.CheckOf(refund, refund).PaidAtMs(),
 	}
 	if refund.HasOutcome(o.Result) || b.store(record, now, false) {

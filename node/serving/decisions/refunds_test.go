@@ -6,7 +6,6 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
-	"github.com/risknet/risknet/node/base/recordlog"
 	"github.com/risknet/risknet/node/serving/checklog"
 	"github.com/risknet/risknet/risk"
 )
@@ -70,7 +69,7 @@ func TestReadersOfPaymentsSkipARefund(t *testing.T) {
 	node, _, _ := newRefundedPayment(t)
 	for _, reader := range []checklog.Readers{checklog.Decisions, checklog.Journal} {
 		count := 0
-		err := node.logs.Advised.Scan(t.Context(), 0, math.MaxInt64, 0, func(_ recordlog.Position, _ int64, record []byte) bool {
+		err := node.logs.Advised.Scan(t.Context(), 0, math.MaxInt64, func(_ string, _ int64, record []byte) bool {
 			if checklog.IsFor(reader, record) {
 				count++
 			}

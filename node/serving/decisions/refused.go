@@ -34,7 +34,7 @@ func (a *Archive) WalkVerifiedPayers(ctx context.Context, w *Walk) error {
 func (a *Archive) walkLog(ctx context.Context, w *Walk, log *recordlog.Log, substring []byte, visit func(*apiv1.Decision) error) error {
 	institution := []byte(w.Institution)
 	var visitErr error
-	err := log.Scan(ctx, w.From, w.To, 0, func(_ recordlog.Position, _ int64, record []byte) bool {
+	err := log.Scan(ctx, w.From, w.To, func(_ string, _ int64, record []byte) bool {
 		if !isDecision(record) || !bytes.Contains(record, substring) {
 			return true
 		}

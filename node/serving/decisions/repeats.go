@@ -17,7 +17,7 @@ func (r *outcomeReport) isSuperseded(c *stored.Check) bool {
 		return false
 	}
 	isFirstOutcomeOf := func(c *stored.Check) bool {
-		return r.isLocal(c) && isCounted(c) && len(c.Source.Outcomes) == 0 && slices.Contains(r.added, c)
+		return isCounted(c) && len(c.Source.Outcomes) == 0 && slices.Contains(r.added, c)
 	}
 	// The counters use a payment's own time only if that is before its first check.
 	isSameTime := min(c.TimeMs, firstAtMs) == min(last.TimeMs, firstAtMs) && c.IsPast == last.IsPast

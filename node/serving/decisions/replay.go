@@ -5,6 +5,8 @@ import (
 	"math"
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/risknet/risknet/api/stored"
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
@@ -41,7 +43,7 @@ type Replay struct {
 const (
 	generationBytes    = 24 << 20
 	replayedCheckBytes = 200 // besides its record
-	// forLaterCheck is a PaidFromMs that marks a copy; see [outcomeReport.isForLaterCheck].
+	// forLaterCheck is a PaidFromMs that marks a copy; see [checklog.IsCopy].
 	forLaterCheck = math.MaxInt64
 )
 
@@ -67,7 +69,7 @@ func NewReplay(institution string, from int64, needed *rules.NeededFacts, connec
 }
 
 // Add processes the next record, and may keep it. If it is a check or a refund, Add passes it to count. If it is an
-// outcome, Add may call fetch, which returns a decision of the record's node with its outcomes, or nil.
+// outcome, Add may call fetch, which returns a decision with its outcomes, or nil.
 func (r *Replay) Add(record []byte, count func(*apiv1.Decision), fetch func(id, institution string) *apiv1.Decision) {
 	if isUnverified(record) {
 		r.addUnverified(record)
@@ -206,7 +208,7 @@ func (r *Replay) applyWaiting(order *replayedOrder) {
 	order.waiting = nil
 }
 
-// apply changes the counters as a node does when a sibling forwards the outcome.
+// apply changes the counters for an outcome of one check.
 func (r *Replay) apply(order *replayedOrder, o *apiv1.PaymentOutcome) {
 	var named *apiv1.Decision
 	var all []*apiv1.Decision
@@ -224,14 +226,12 @@ func (r *Replay) apply(order *replayedOrder, o *apiv1.PaymentOutcome) {
 	if named == nil || named.LookUp || named.Payment.Refund {
 		return
 	}
-	report := &outcomeReport{assignment: assignToDecision(o, named, all), reported: o, result: outcome.Parse(o.Result), local: all}
-	report.noteBefore()
-	report.added = report.Checks
-	if isAboutLaterCheck(o, report.Payment, report.Checks[0]) {
-		o.PaidFromMs = forLaterCheck
+	if slices.ContainsFunc(named.Outcomes, func(other *apiv1.PaymentOutcome) bool { return proto.Equal(other, o) }) {
+		return // two nodes have stored it
 	}
-	report.Payment.AddOutcome(report.Checks[0], stored.OutcomeOf(o))
-	r.callbacks.updateCounters(report)
+	to := assignToDecision(o, named, all)
+	isCopy := o.PaidFromMs == forLaterCheck || isAboutLaterCheck(o, to.Payment, to.Checks[0])
+	r.callbacks.countStored(&outcomeReport{assignment: to, reported: o, isCopy: isCopy})
 	c := &order.checks[order.indexOf(o.DecisionId)]
 	c.outcomes = append(c.outcomes, o)
 	sortOutcomes(c.outcomes)

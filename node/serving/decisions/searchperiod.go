@@ -2,7 +2,6 @@ package decisions
 
 import (
 	"context"
-	"slices"
 
 	"github.com/risknet/risknet/api/stored"
 	apiv1 "github.com/risknet/risknet/api/v1"
@@ -11,29 +10,29 @@ import (
 )
 
 // Every payment has an authorization, so its cost must not grow with the stored history. Its payment is sought in
-// the two days before it. If no node has the payment there, the search goes on in the recent files, which cover
+// the two days before it. If it is not there, the search goes on in the recent files, which cover
 // the default disk space. An older payment is found by its date or its decision id.
 
-// findAnswersFor returns this node's answers with the transaction id of o, and the time from which it has searched.
-func (b *outcomeBatch) findAnswersFor(ctx context.Context, o *apiv1.PaymentOutcome, peers []*apiv1.Decision) (local []*apiv1.Decision, from int64, err error) {
-	a, institution := b.archive, b.institution
-	from = checklog.FirstSearchFrom(o, a.now())
-	local, isKnown := b.recent[o]
-	if !isKnown {
-		local, err = a.findByTransaction(ctx, o.TransactionId, institution, from)
-	}
-	if err == nil && from > 0 && !hasWholePayment(o, slices.Concat(local, peers), from) {
+// findAnswersFor returns the answers with the transaction id of o, and the time from which it has searched.
+func (b *outcomeBatch) findAnswersFor(ctx context.Context, o *apiv1.PaymentOutcome) (answers []*apiv1.Decision, from int64, err error) {
+	a, sought := b.archive, soughtOrder{o.TransactionId, b.institution, o.Subjects}
+	from = checklog.FirstSearchFrom(o, b.now())
+	answers, _, err = a.findWithRefunds(ctx, sought, from)
+	if err == nil && from > 0 && !hasWholePayment(o, answers, from) {
+		if b.history == mayLag {
+			return nil, from, errInDoubt
+		}
 		var older []*apiv1.Decision
 		searchedFrom := from
 		from = a.secondSearchFrom(from)
-		older, _, err = a.searchTransaction(ctx, o.TransactionId, institution, from, searchedFrom)
-		local = append(local, older...)
+		older, _, err = a.searchTransaction(ctx, sought, nil, from, searchedFrom)
+		answers = append(answers, older...)
 	}
 	if err != nil {
 		return nil, from, err
 	}
-	local, err = a.withOutcomes(ctx, local, o.Subjects)
-	return local, from, err
+	answers, err = a.withOutcomes(ctx, answers, o.Subjects)
+	return answers, from, err
 }
 
 func (a *Archive) secondSearchFrom(first int64) int64 {
@@ -56,26 +55,4 @@ func hasWholePayment(o *apiv1.PaymentOutcome, answers []*apiv1.Decision, from in
 		}
 	}
 	return isFound
-}
-
-// maxKeptAnswers bounds the memory of a batch whose transaction ids many terminals share.
-const maxKeptAnswers = 8
-
-// SearchRecent reports whether the payment of an authorization is missing from the last two days, both here and
-// in peers, where the outcome has index i. The other nodes must then be searched again from the returned time.
-// It keeps this node's answers in peers, so that [Archive.ReportWithPeers] does not search for them again.
-func (a *Archive) SearchRecent(ctx context.Context, o *apiv1.PaymentOutcome, institution string, peers *PeerAnswers, i int) (from int64, needsOlder bool) {
-	from = checklog.FirstSearchFrom(o, a.now())
-	if from <= 0 || o.TransactionId == "" {
-		return 0, false
-	}
-	local, err := a.findByTransaction(ctx, o.TransactionId, institution, from) // recording the outcome reports the error
-	needsOlder = err == nil && !hasWholePayment(o, slices.Concat(local, peers.Of(i)), from)
-	if err == nil && (!needsOlder || len(local) > 0) && len(local) <= maxKeptAnswers {
-		if peers.recent == nil {
-			peers.recent = map[*apiv1.PaymentOutcome][]*apiv1.Decision{}
-		}
-		peers.recent[o] = local
-	}
-	return a.secondSearchFrom(from), needsOlder
 }

@@ -1,6 +1,7 @@
 package decisions
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"slices"
@@ -15,7 +16,7 @@ import (
 // transaction id is stored, and that outcome reads no record back.
 //
 // The table cannot know whether it has all checks of a payment: it is empty after a restart, and drops old checks.
-// Only the logs' indexes decide that. If they list any other record, the logs are searched.
+// Only the logs' indexes decide that. If they list any other record, such as a copy, the logs are searched.
 
 // maxUnfinishedChecks bounds the work for a transaction id that many terminals share.
 const maxUnfinishedChecks = 8
@@ -96,21 +97,22 @@ func (t *unfinishedChecks) has(transactionID string, id ID) (isFound bool) {
 }
 
 // findUnfinished returns what a search for a transaction id would find. It returns false if only a search can tell.
-func (a *Archive) findUnfinished(ctx context.Context, transactionID, institution string, from int64) (found []*apiv1.Decision, ok bool) {
+// It also returns the number of records with the id, but counts little further than maxUnfinishedChecks.
+func (a *Archive) findUnfinished(ctx context.Context, transactionID, institution string, from int64) (found []*apiv1.Decision, records int, ok bool) {
+	const limit = maxUnfinishedChecks + 1
 	key, logs := TransactionKey(transactionID), a.logs
-	listed, err := logs.Findings.AppendPositions(ctx, make([]recordlog.Position, 0, maxUnfinishedChecks), key, from-dayMillis)
-	if err != nil || len(listed) > 0 {
-		return nil, false
-	}
-	listed, advisedErr := logs.Advised.AppendPositions(ctx, listed, key, from)
+	listed, findingsErr := logs.Findings.AppendPositions(ctx, make([]recordlog.Position, 0, limit), key, from-dayMillis, limit)
+	hasFindings := len(listed) > 0
+	listed, advisedErr := logs.Advised.AppendPositions(ctx, listed, key, from, limit)
 	for i := range listed {
 		listed[i] |= inAdvised
 	}
-	if listed, err = logs.Allowed.AppendPositions(ctx, listed, key, from); err != nil || advisedErr != nil {
-		return nil, false
+	listed, err := logs.Allowed.AppendPositions(ctx, listed, key, from, limit)
+	if hasFindings || cmp.Or(findingsErr, advisedErr, err) != nil {
+		return nil, len(listed), false
 	}
 	if len(listed) == 0 {
-		return nil, true
+		return nil, 0, true
 	}
 	var decoder checklog.Decoder
 	kept, count := max(from, a.now()-min(logs.keep, logs.keepAllowed).Milliseconds()), 0
@@ -122,5 +124,5 @@ func (a *Archive) findUnfinished(ctx context.Context, transactionID, institution
 			found = append(found, d)
 		}
 	})
-	return found, ok && count == len(listed)
+	return found, len(listed), ok && count == len(listed)
 }

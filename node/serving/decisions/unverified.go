@@ -11,7 +11,7 @@ import (
 
 // A failed identity check is no outcome, but it changes the counters, so it is part of the history. The outcomes log
 // gets a record for each check of the payment: kindUnverified, and the decision without its facts and counters.
-// That decision may be a sibling's. Only a [Replay] reads these records.
+// Only a [Replay] reads these records.
 const kindUnverified = 'i'
 
 // Unverified is the result with which a [Replay] calls [Archive.OnAuthorization] for a failed identity check.

@@ -52,7 +52,7 @@ func (a *Archive) LockWalk(ctx context.Context) (unlock func(), err error) {
 // or the time of the oldest answer if w.From is zero. If w.More ended the walk early, the time is
 // later.
 func (a *Archive) Walk(ctx context.Context, w *Walk) (since int64, err error) {
-	oldest := a.oldestAnswerTime()
+	oldest := a.OldestTime()
 	since = min(w.To, a.now()+dayMillis) // look a day ahead, in case the clock was set back
 	institution := []byte(w.Institution)
 	for width := firstWindowMillis; since > max(w.From, oldest); {
@@ -63,7 +63,7 @@ func (a *Archive) Walk(ctx context.Context, w *Walk) (since int64, err error) {
 		width = since - from
 		for _, log := range []*recordlog.Log{a.logs.Advised, a.logs.Allowed} {
 			var visitErr error
-			err := log.Scan(ctx, from, since, 0, func(_ recordlog.Position, _ int64, record []byte) bool {
+			err := log.Scan(ctx, from, since, func(_ string, _ int64, record []byte) bool {
 				recordCount++
 				var d *apiv1.Decision
 				if bytes.Contains(record, institution) {
@@ -99,7 +99,7 @@ func (a *Archive) hasTooManyRecords(ctx context.Context, from, to int64) bool {
 	recordCount := 0
 	for _, log := range []*recordlog.Log{a.logs.Advised, a.logs.Allowed} {
 		// Walk will report the same error when it reads the records.
-		_ = log.Scan(ctx, from, to, 0, func(recordlog.Position, int64, []byte) bool {
+		_ = log.Scan(ctx, from, to, func(string, int64, []byte) bool {
 			recordCount++
 			return recordCount <= maxWindowRecords
 		})
@@ -107,8 +107,8 @@ func (a *Archive) hasTooManyRecords(ctx context.Context, from, to int64) bool {
 	return recordCount > maxWindowRecords
 }
 
-// oldestAnswerTime returns the time of the oldest answer, or math.MaxInt64 if there is none.
-func (a *Archive) oldestAnswerTime() int64 {
+// OldestTime returns the time of the oldest answer, or math.MaxInt64 if there is none.
+func (a *Archive) OldestTime() int64 {
 	oldest := int64(math.MaxInt64)
 	for _, log := range []*recordlog.Log{a.logs.Advised, a.logs.Allowed} {
 		_ = log.Flush() // after an error, older records can still be read
@@ -140,7 +140,7 @@ func (a *Archive) CountMissing(ctx context.Context, from, to int64) (uint64, err
 // isWanted function must accept only outcomes of payments that the walk visited.
 func (a *Archive) Outcomes(ctx context.Context, w *Walk, shouldContinue func() bool, isWanted func(*apiv1.PaymentOutcome) bool, visit func(*apiv1.PaymentOutcome)) error {
 	var lookupErr error
-	read := func(_ recordlog.Position, _ int64, record []byte) bool {
+	read := func(_ string, _ int64, record []byte) bool {
 		if !shouldContinue() {
 			return false
 		}
@@ -161,9 +161,9 @@ func (a *Archive) Outcomes(ctx context.Context, w *Walk, shouldContinue func() b
 		visit(o)
 		return true
 	}
-	err := a.logs.Outcomes.Scan(ctx, w.From-dayMillis, math.MaxInt64, 0, read)
+	err := a.logs.Outcomes.Scan(ctx, w.From-dayMillis, math.MaxInt64, read)
 	if err == nil && lookupErr == nil {
-		err = a.logs.Findings.Scan(ctx, w.From-dayMillis, a.OutcomesSince(), 0, read)
+		err = a.logs.Findings.Scan(ctx, w.From-dayMillis, a.OutcomesSince(), read)
 	}
 	return cmp.Or(lookupErr, err)
 }

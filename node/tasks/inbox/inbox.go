@@ -36,6 +36,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"path/filepath"
 	"slices"
 	"sync"
@@ -217,6 +218,10 @@ func (b *Box) changedRecords(events []event) (records []shared.Record, openedIDs
 		if previousEntry != nil && event.ledgerRange != (ledgerRange{}) && previousEntry.ledgerSize > event.sizeBefore {
 			continue
 		}
+		newPayments[event.id] += event.payments
+		if _, highest := b.countPayments(event.id); previousEntry != nil && event.payments > 0 && b.foundHere(event.id)+newPayments[event.id] <= highest {
+			continue // a sibling has found as many, and a person may have closed the entry since
+		}
 		previousEntry = cmp.Or(updatedEntries[event.id], previousEntry)
 		changedEntry := storedEntry{entry: &apiv1.InboxEntry{Id: event.id}}
 		if previousEntry != nil {
@@ -236,20 +241,23 @@ func (b *Box) changedRecords(events []event) (records []shared.Record, openedIDs
 			changedIDs = append(changedIDs, event.id)
 		}
 		updatedEntries[event.id] = &changedEntry
-		newPayments[event.id] += event.payments
+	}
+	for _, id := range slices.Sorted(maps.Keys(newPayments)) {
+		if stored := cmp.Or(updatedEntries[id], b.entries[id]); newPayments[id] > 0 {
+			endsAt := b.now().UnixMilli() + retentionMillis(stored.entry)
+			records = append(records, paymentCountRecord(id, b.node+ofAllNodes, b.foundHere(id)+newPayments[id], endsAt))
+		}
 	}
 	for _, id := range changedIDs {
-		stored, entryPayments := updatedEntries[id], newPayments[id]
-		// An entry's payment count is the sum of one counter per node. These counters never decrease,
-		// so a reset is stored as an offset to subtract from the sum.
-		stored.paymentsBeforeReset = b.countPayments(id) + entryPayments - stored.entry.Payments
+		// The nodes' counts never decrease, so a reset is stored as an offset to subtract from their total.
+		stored := updatedEntries[id]
+		earlier, highest := b.countPayments(id)
+		total := earlier + max(highest, b.foundHere(id)+newPayments[id])
+		stored.paymentsBeforeReset = total - min(total, stored.entry.Payments)
 		r := b.entryRecord(stored)
 		r.IsDerived = !isOpened[id]
 		if !r.IsDerived {
 			openedIDs = append(openedIDs, id)
-		}
-		if entryPayments > 0 {
-			records = append(records, b.paymentCountRecord(id, b.paymentsByNode[id][b.node]+entryPayments, r.EndsAt))
 		}
 		records = append(records, r)
 	}

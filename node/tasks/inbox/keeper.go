@@ -187,7 +187,7 @@ func (k *Keeper) updateEntries(ctx context.Context) error {
 	errs = append(errs, err, k.putEvents(exceptionEvents...))
 	hiddenEvents, err := k.hiddenKeyEvents()
 	errs = append(errs, err, k.putEvents(hiddenEvents...))
-	alertCursor, err = k.readAlerts(alertCursor)
+	alertCursor, err = k.readAlerts(ctx, alertCursor)
 	errs = append(errs, err, k.updatePaymentEntries(view), k.remind(ledgerRange{size, size}), k.SaveReadPosition(size, alertCursor)) // no command causes a reminder, so its range is empty
 	return errors.Join(errs...)
 }

@@ -1,6 +1,7 @@
 package inbox
 
 import (
+	"context"
 	"slices"
 	"time"
 
@@ -40,12 +41,13 @@ func importPaymentsEntryID(reporter string, reportedAt int64) string {
 
 // readAlerts processes the alerts after a cursor and returns the cursor of the last alert
 // processed.
-func (k *Keeper) readAlerts(after uint64) (uint64, error) {
+func (k *Keeper) readAlerts(ctx context.Context, after uint64) (uint64, error) {
 	for {
 		alerts, _, err := k.alerts.Alerts(after, alertsPerRead)
 		if err != nil || len(alerts) == 0 {
 			return after, err
 		}
+		k.shared.Refresh(ctx) // a sibling may have been first
 		payments, err := k.passedPayments(alerts)
 		if err != nil {
 			return after, err
@@ -150,7 +152,7 @@ func (k *Keeper) passedPaymentEvents(payments []passedPayment, payees map[store.
 		events = append(events, p.newEvent(importEntryID, k.countIfNew(p, []string{p.Listing.String()}), true))
 		for _, e := range payeeEntriesByImport[importEntryID] {
 			if !isHandled(e) && removePayeeEntry(payees, e.Id) {
-				events, mergedIDs = append(events, p.newEvent(importEntryID, e.Payments, true)), append(mergedIDs, e.Id)
+				events, mergedIDs = append(events, p.newEvent(importEntryID, k.countedHere(e), true)), append(mergedIDs, e.Id)
 			}
 		}
 		delete(payeeEntriesByImport, importEntryID)
@@ -207,6 +209,9 @@ func isHandled(e *apiv1.InboxEntry) bool { return e.Acted || e.State != StateNew
 // payee's entry.
 func (p passedPayment) newEvent(id string, paymentCount uint32, inImportEntry bool) event {
 	return event{id: id, payments: paymentCount, change: func(e *apiv1.InboxEntry) bool {
+		if paymentCount == 0 && p.What == store.Listed && e.What == "payments_passed" && slices.Contains(e.Listings, p.Listing.String()) {
+			return false
+		}
 		if e.State == StateDone && paymentCount > 0 {
 			e.Payments = 0
 		}

@@ -23,11 +23,14 @@ type storedEntry struct {
 
 // Some entries count the payments that they concern. Each node stores its own count in a separate
 // record. The record's id joins the entry id and the node id with nodeSeparator.
-const nodeSeparator = "@"
+//
+// Every node finds all payments, so the highest count holds. Up to v0.10.0, each found only its own. Those counts
+// lack the mark ofAllNodes, and add up.
+const nodeSeparator, ofAllNodes = "@", "+"
 
-// paymentCountRecord returns the record that holds this node's payment count for an entry.
-func (b *Box) paymentCountRecord(id string, payments uint32, endsAt int64) shared.Record {
-	return shared.Record{ID: id + nodeSeparator + b.node, Value: encode(&apiv1.InboxRecord{Payments: payments}), EndsAt: endsAt}
+// paymentCountRecord returns the record that holds a node's payment count for an entry.
+func paymentCountRecord(id, node string, payments uint32, endsAt int64) shared.Record {
+	return shared.Record{ID: id + nodeSeparator + node, Value: encode(&apiv1.InboxRecord{Payments: payments}), EndsAt: endsAt}
 }
 
 func (b *Box) applyRecord(r *shared.Record) {
@@ -71,18 +74,26 @@ func (s *storedEntry) differsOnlyInTime(other *storedEntry) bool {
 // replaceEntry stores an entry and recomputes its payment count across all nodes.
 func (b *Box) replaceEntry(stored storedEntry, cursor uint64) {
 	stored.entry = proto.CloneOf(stored.entry)
-	total := b.countPayments(stored.entry.Id) // other nodes' counts may not have arrived yet
+	earlier, highest := b.countPayments(stored.entry.Id)
+	total := earlier + highest // other nodes' counts may not have arrived yet
 	stored.entry.Cursor, stored.entry.Payments = max(stored.entry.Cursor, cursor), total-min(total, stored.paymentsBeforeReset)
 	b.entries[stored.entry.Id] = &stored
 }
 
-// countPayments returns an entry's payment count, summed over all nodes.
-func (b *Box) countPayments(id string) (sum uint32) {
-	for _, n := range b.paymentsByNode[id] {
-		sum += n
+// countPayments returns the two parts of an entry's payment count.
+func (b *Box) countPayments(id string) (earlier, highest uint32) {
+	for node, n := range b.paymentsByNode[id] {
+		if strings.HasSuffix(node, ofAllNodes) {
+			highest = max(highest, n)
+		} else {
+			earlier += n
+		}
 	}
-	return sum
+	return earlier, highest
 }
+
+// foundHere returns how many of an entry's payments this node has found.
+func (b *Box) foundHere(id string) uint32 { return b.paymentsByNode[id][b.node+ofAllNodes] }
 
 func (b *Box) entryRecord(stored *storedEntry) shared.Record {
 	return shared.Record{ID: stored.entry.Id, Value: encode(&apiv1.InboxRecord{Entry: stored.entry, Size: stored.ledgerSize, Payments: stored.paymentsBeforeReset}), EndsAt: b.now().UnixMilli() + retentionMillis(stored.entry)}
@@ -126,7 +137,7 @@ func (b *Box) readFile() (records []shared.Record, err error) {
 			r.ChangedAt = e.AtMs
 		}
 		if e.Payments > 0 {
-			count := b.paymentCountRecord(id, e.Payments, r.EndsAt)
+			count := paymentCountRecord(id, b.node, e.Payments, r.EndsAt)
 			count.Cursor = e.Cursor
 			records = append(records, count)
 		}
@@ -160,4 +171,12 @@ func encode(r *apiv1.InboxRecord) string {
 		panic(err) // cannot happen for strings and numbers
 	}
 	return string(data)
+}
+
+// countedHere returns an entry's payments, without those that this node has yet to find.
+func (b *Box) countedHere(e *apiv1.InboxEntry) uint32 {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	_, highest := b.countPayments(e.Id)
+	return e.Payments - min(e.Payments, highest-b.foundHere(e.Id))
 }

@@ -22,14 +22,14 @@ func (a fakeStoredChecks) answerAbout(order string) *apiv1.Decision {
 	return &apiv1.Decision{Subjects: []*apiv1.Subject{{Kind: "merchant", Role: "payee", Tokens: a[order]}}}
 }
 
-func (a fakeStoredChecks) AnswersAbout(_ context.Context, _ []*risk.NodeRecord, orders []string) (decisions [][]*apiv1.Decision, err error) {
+func (a fakeStoredChecks) AnswersAbout(_ context.Context, orders []string) (decisions [][]*apiv1.Decision, err error) {
 	for _, order := range orders {
 		decisions = append(decisions, []*apiv1.Decision{a.answerAbout(order)})
 	}
 	return decisions, nil
 }
 
-func (a fakeStoredChecks) NewestDecisionsAbout(_ context.Context, _ []*risk.NodeRecord, subject *apiv1.Subject) (decisions []*apiv1.Decision, err error) {
+func (a fakeStoredChecks) NewestDecisionsAbout(_ context.Context, subject *apiv1.Subject) (decisions []*apiv1.Decision, err error) {
 	for order, tokens := range a {
 		if partner.SameMerchant(tokens, subject.Tokens) {
 			decisions = append(decisions, a.answerAbout(order))

@@ -17,8 +17,8 @@ import (
 
 // Answers provides the institution's stored answers to payment checks. Package answers implements it.
 type Answers interface {
-	AnswersAbout(ctx context.Context, siblings []*risk.NodeRecord, transactions []string) ([][]*apiv1.Decision, error)
-	NewestDecisionsAbout(ctx context.Context, siblings []*risk.NodeRecord, subject *apiv1.Subject) ([]*apiv1.Decision, error)
+	AnswersAbout(ctx context.Context, transactions []string) ([][]*apiv1.Decision, error)
+	NewestDecisionsAbout(ctx context.Context, subject *apiv1.Subject) ([]*apiv1.Decision, error)
 }
 
 // requestedMerchant returns the tokens of the merchant specified in a request, or nil if there is
@@ -69,22 +69,11 @@ func (s *Service) findMerchants(ctx context.Context, orders []string) ([][]*apiv
 	if s.Answers == nil || len(orders) == 0 {
 		return merchants, nil
 	}
-	siblings, err := s.reachableSiblings()
-	if err != nil {
-		return nil, err
-	}
-	decisions, err := s.Answers.AnswersAbout(ctx, siblings, orders)
+	decisions, err := s.Answers.AnswersAbout(ctx, orders)
 	for i := range decisions {
 		merchants[i] = partner.MerchantOfOrder(decisions[i])
 	}
 	return merchants, err
-}
-
-// reachableSiblings returns the institution's other nodes, except any that failed to answer the
-// last call.
-func (s *Service) reachableSiblings() ([]*risk.NodeRecord, error) {
-	siblings, err := s.Siblings()
-	return slices.DeleteFunc(siblings, s.DownSiblings.Has), err
 }
 
 // addTokensUnderOtherKeys adds the tokens (keyed hashes) that a merchant has under other token keys. A token
@@ -107,11 +96,7 @@ func (s *Service) addTokensUnderOtherKeys(ctx context.Context, merchant []*apiv1
 		return merchant, nil
 	}
 	hasOtherKey := slices.ContainsFunc(unmatched, func(h *apiv1.Hold) bool { return !partner.HaveCommonEpoch(merchant, h.MerchantTokens) })
-	siblings, err := s.reachableSiblings()
-	if err != nil {
-		return nil, err
-	}
-	answers, err := s.Answers.NewestDecisionsAbout(ctx, siblings, &apiv1.Subject{Kind: risk.KindMerchant.String(), Tokens: merchant})
+	answers, err := s.Answers.NewestDecisionsAbout(ctx, &apiv1.Subject{Kind: risk.KindMerchant.String(), Tokens: merchant})
 	for _, answer := range answers {
 		add(partner.PaidMerchant(answer))
 	}

@@ -2,7 +2,8 @@
 // position only after the target has the rows.
 //
 // Each node has a goroutine that fetches pages (reader.go). One loop takes them, writes them and saves the
-// positions (position.go), so a slow target just slows the readers.
+// positions (position.go), so a slow target just slows the readers. The records of a node that is down or removed
+// come from another node's copy.
 package export
 
 import (
@@ -14,6 +15,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
@@ -32,7 +34,7 @@ type Target interface {
 type Source interface {
 	// Nodes returns their addresses by name.
 	Nodes(context.Context) (map[string]string, error)
-	Read(ctx context.Context, address, cursor string) (*apiv1.ReadFeedResponse, error)
+	Read(ctx context.Context, address string, req *apiv1.ReadFeedRequest) (*apiv1.ReadFeedResponse, error)
 }
 
 // Config describes an export.
@@ -66,7 +68,8 @@ type exporter struct {
 	Config
 	events  chan event
 	running sync.WaitGroup
-	readers map[string]*reader // by node
+	readers map[string]*reader                // by node
+	nodes   atomic.Pointer[map[string]string] // from Source.Nodes
 
 	positions         map[string]Position // including the uncommitted rows
 	isChanged         bool                // since the last commit
@@ -132,6 +135,7 @@ func (e *exporter) take(ctx context.Context, next event) error {
 		e.failedNodes[next.from.node] = next.err
 		delete(e.readers, next.from.node)
 	default:
+		e.followRemoved(ctx, next.page.Origins...)
 		return e.takePage(next)
 	}
 	return nil
@@ -139,6 +143,7 @@ func (e *exporter) take(ctx context.Context, next event) error {
 
 // follow starts and stops readers, so that there is one for each node.
 func (e *exporter) follow(ctx context.Context, nodes map[string]string) {
+	e.nodes.Store(&nodes)
 	for name, r := range e.readers {
 		if nodes[name] != r.address {
 			r.stop()
@@ -152,11 +157,14 @@ func (e *exporter) follow(ctx context.Context, nodes map[string]string) {
 			e.readers[name] = e.startReader(ctx, name, address)
 		}
 	}
-	for name, p := range e.positions {
-		if nodes[name] == "" && !p.HasLeft {
-			p.HasLeft = true
-			e.noteGap(name, &p, &apiv1.FeedGap{FromMs: p.CompleteUntilMs, ToMs: time.Now().UnixMilli(), Cause: nodeLeft, Perhaps: true})
-			e.positions[name], e.isChanged = p, true
+	e.followRemoved(ctx, slices.Collect(maps.Keys(e.positions))...)
+}
+
+// followRemoved reads the copies of the removed nodes among some, unless the target has them.
+func (e *exporter) followRemoved(ctx context.Context, names ...string) {
+	for _, name := range names {
+		if (*e.nodes.Load())[name] == "" && e.readers[name] == nil && e.failedNodes[name] == nil && !e.positions[name].HasLeft {
+			e.readers[name] = e.startReader(ctx, name, "")
 		}
 	}
 }
@@ -170,12 +178,19 @@ func (e *exporter) takePage(next event) error {
 	e.written.Decisions += len(page.Decisions)
 	e.written.Outcomes += len(page.Outcomes)
 	p := e.positions[name]
-	p.Cursor, p.HasLeft = page.Cursor, false
-	if page.CompleteUntilMs != 0 {
+	p.Cursor = page.Cursor
+	if page.CompleteUntilMs != 0 && !next.isCopy {
 		p.CompleteUntilMs = page.CompleteUntilMs
 	}
 	for _, gap := range joinGaps(page.Gaps) {
 		e.noteGap(name, &p, gap)
+	}
+	if p.HasLeft = next.from.address == "" && next.isCaughtUp; p.HasLeft {
+		delete(e.readers, name)
+	}
+	if p.HasLeft && p.CompleteUntilMs != 0 { // the copy may lack the node's last records
+		from := max(p.CompleteUntilMs, page.CompleteUntilMs)
+		e.noteGap(name, &p, &apiv1.FeedGap{FromMs: from, ToMs: time.Now().UnixMilli(), Cause: nodeLeft, Perhaps: true})
 	}
 	e.positions[name], e.isChanged = p, true
 	if !next.isCaughtUp || e.caughtUp[name] {

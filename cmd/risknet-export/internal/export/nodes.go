@@ -45,15 +45,15 @@ func (o OwnNodes) Nodes(ctx context.Context) (map[string]string, error) {
 	return nodes, nil
 }
 
-// Read returns the page after a cursor.
-func (o OwnNodes) Read(ctx context.Context, address, cursor string) (*apiv1.ReadFeedResponse, error) {
+// Read returns a page of the node at an address.
+func (o OwnNodes) Read(ctx context.Context, address string, req *apiv1.ReadFeedRequest) (*apiv1.ReadFeedResponse, error) {
 	conn, err := o.Client.Conn(address)
 	if err != nil {
 		return nil, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
-	page, err := apiv1.NewFeedClient(conn).ReadFeed(ctx, &apiv1.ReadFeedRequest{Cursor: cursor})
+	page, err := apiv1.NewFeedClient(conn).ReadFeed(ctx, req)
 	switch s := status.Convert(err); s.Code() {
 	case codes.OK:
 		return page, nil

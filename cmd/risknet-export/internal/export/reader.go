@@ -1,7 +1,11 @@
 package export
 
 import (
+	"cmp"
 	"context"
+	"errors"
+	"maps"
+	"slices"
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
@@ -18,9 +22,10 @@ const (
 
 // event is a page of a node, the error with which its reader has given up, or the list of nodes.
 type event struct {
-	from  *reader
-	page  *apiv1.ReadFeedResponse
-	batch rows.Batch
+	from   *reader
+	page   *apiv1.ReadFeedResponse
+	batch  rows.Batch
+	isCopy bool // another node has served the page
 	// isCaughtUp is true once the reader has all that the node had recorded at the reader's start.
 	isCaughtUp bool
 	err        error
@@ -29,8 +34,10 @@ type event struct {
 
 // reader fetches the pages of one node.
 type reader struct {
-	node, address string
+	node, address string // a removed node has no address
 	stop          context.CancelFunc
+	standIn       string // the address of the node that has served the last page in its place, or ""
+	hasMore       bool
 }
 
 func (e *exporter) startReader(ctx context.Context, node, address string) *reader {
@@ -54,9 +61,12 @@ func (e *exporter) read(ctx context.Context, r *reader, cursor string) {
 		}
 		// A record from the future, which a wrong clock has left, proves nothing.
 		isCaughtUp := page.CompleteUntilMs > startedAt && (!page.More || page.CompleteUntilMs <= page.NowMs)
-		e.send(ctx, event{from: r, page: page, batch: rows.Of(page), isCaughtUp: isCaughtUp})
+		if r.standIn != "" {
+			isCaughtUp = !page.More
+		}
+		e.send(ctx, event{from: r, page: page, batch: rows.Of(page), isCopy: r.standIn != "", isCaughtUp: isCaughtUp})
 		cursor = page.Cursor
-		if isCaughtUp && e.UntilNow || !page.More && !loop.Pause(ctx, pollInterval) {
+		if isCaughtUp && (e.UntilNow || r.address == "") || !page.More && !loop.Pause(ctx, pollInterval) {
 			return
 		}
 	}
@@ -66,7 +76,7 @@ func (e *exporter) read(ctx context.Context, r *reader, cursor string) {
 func (e *exporter) fetch(ctx context.Context, r *reader, cursor string) (*apiv1.ReadFeedResponse, error) {
 	began, warnedAt := time.Now(), time.Time{}
 	for {
-		page, err := e.Source.Read(ctx, r.address, cursor)
+		page, err := e.readAnywhere(ctx, r, cursor)
 		switch {
 		case ctx.Err() != nil:
 			return nil, ctx.Err()
@@ -84,6 +94,35 @@ func (e *exporter) fetch(ctx context.Context, r *reader, cursor string) (*apiv1.
 		loop.Pause(ctx, pollInterval)
 	}
 }
+
+// readAnywhere reads a node's records from the node itself, or else from another node's copy.
+func (e *exporter) readAnywhere(ctx context.Context, r *reader, cursor string) (page *apiv1.ReadFeedResponse, err error) {
+	defer func() { r.hasMore = page.GetMore() }()
+	if mayWait := r.standIn == "" || !r.hasMore; r.address != "" && mayWait { // a node that hangs would delay each page
+		page, err = e.Source.Read(ctx, r.address, &apiv1.ReadFeedRequest{Cursor: cursor})
+		if err == nil || isRefusal(err) {
+			r.standIn = ""
+			return page, err
+		}
+	}
+	for _, address := range slices.Sorted(maps.Values(*e.nodes.Load())) {
+		if address == r.address {
+			continue
+		}
+		page, copyErr := e.Source.Read(ctx, address, &apiv1.ReadFeedRequest{Cursor: cursor, Origin: r.node})
+		if copyErr == nil && (r.address == "" || slices.Contains(page.Origins, r.node)) {
+			if r.standIn == "" {
+				e.Log.Warn("reading a node's records from another node's copy", "node", r.node, "address", address)
+			}
+			r.standIn = address
+			return page, nil
+		}
+		err = cmp.Or(err, copyErr)
+	}
+	return nil, cmp.Or(err, errNoCopy)
+}
+
+var errNoCopy = errors.New("no other node has a copy of its records")
 
 func (e *exporter) watchNodes(ctx context.Context) {
 	schedule := loop.Schedule{Every: nodesInterval, WaitFirst: true}

@@ -81,6 +81,15 @@ type decisionsJSON struct {
 
 	SearchedFrom string `json:"searched_from,omitempty"` // earlier answers have a token key that the node lacks
 	OutcomesFrom string `json:"outcomes_from,omitempty"` // earlier outcomes were deleted
+
+	Missing []missingJSON `json:"missing,omitempty"`
+}
+
+// missingJSON is an apiv1.MissingHistory.
+type missingJSON struct {
+	From       string `json:"from"`
+	To         string `json:"to"`
+	SilentNode string `json:"silent_node,omitempty"`
 }
 
 func newDecisionListCommand() *cobra.Command {
@@ -152,6 +161,9 @@ func emitDecisions(cmd *cobra.Command, decisions []*apiv1.Decision, next string,
 
 		SearchedFrom: cli.TimeText(lastPage.SearchedFromMs),
 		OutcomesFrom: cli.TimeText(lastPage.OutcomesFromMs),
+	}
+	for _, m := range lastPage.Missing {
+		out.Missing = append(out.Missing, missingJSON{cli.TimeText(m.FromMs), cli.TimeText(m.ToMs), m.SilentNode})
 	}
 	for _, d := range decisions {
 		out.Decisions = append(out.Decisions, newDecisionJSON(d))

@@ -38,6 +38,7 @@ type outcomesJSON struct {
 	ByResult        map[string]int           `json:"by_result"`
 	LineErrors      []shared.FailedCheckJSON `json:"faults"`
 	WithoutDecision int                      `json:"without_decision,omitempty"` // recorded findings whose payment has no stored decision
+	Waiting         int                      `json:"waiting,omitempty"`          // recorded outcomes that wait for another node
 
 	causesByLine map[int]error // the errors of the lines that were not sent
 }
@@ -47,6 +48,9 @@ func (out *outcomesJSON) countRecorded(result string, r *apiv1.PaymentOutcomeRes
 	out.ByResult[result]++
 	if r.OnlyFinding {
 		out.WithoutDecision++
+	}
+	if r.Waiting {
+		out.Waiting++
 	}
 }
 
@@ -132,9 +136,9 @@ func reportOneOutcome(cmd *cobra.Command, c *client.Client, o *OutcomeOptions) e
 	if results[0].Error != "" {
 		return cli.RewordRefusedTime(cli.OutcomeError(results[0].Error), "at_ms", o.outcome.AtMs)
 	}
-	out := outcomesJSON{Read: 1, Recorded: 1, ByResult: map[string]int{o.outcome.Result: 1}, LineErrors: []shared.FailedCheckJSON{}}
-	if results[0].OnlyFinding {
-		out.WithoutDecision = 1
+	out := outcomesJSON{Read: 1, ByResult: map[string]int{}, LineErrors: []shared.FailedCheckJSON{}}
+	out.countRecorded(o.outcome.Result, results[0])
+	if out.WithoutDecision+out.Waiting > 0 {
 		return cli.Emit(cmd, out, func(w io.Writer) { printOutcomes(w, &out) })
 	}
 	shared.NoteWarnings(cmd, usecase.WarnOfAllowedFraud(cmd.Context(), c, &o.outcome, results[0]))
@@ -381,6 +385,9 @@ func printOutcomes(w io.Writer, out *outcomesJSON) {
 	}
 	if out.WithoutDecision > 0 {
 		cli.Printf(w, "recorded without a stored decision: %s\n", cli.FormatCount(out.WithoutDecision))
+	}
+	if out.Waiting > 0 {
+		cli.Printf(w, "waiting for the decisions of another of your nodes: %s\n", cli.FormatCount(out.Waiting))
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/risknet/risknet/api/stored"
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/i18n"
@@ -13,7 +14,10 @@ import (
 // NoteMissingDecisions explains why a list of decisions may be incomplete.
 func NoteMissingDecisions(cmd *cobra.Command, page *apiv1.ListDecisionsResponse, showRetention bool) {
 	if len(page.Unreachable) > 0 {
-		cli.Note(cmd, "%s cannot be reached, so its decisions are not included", strings.Join(page.Unreachable, ", "))
+		cli.Note(cmd, "not all records of %s have been copied to this node, so the result may be incomplete", strings.Join(page.Unreachable, ", "))
+	}
+	for _, m := range page.Missing {
+		cli.Note(cmd, "%s", stored.DescribeMissing(m, cli.LocalTime))
 	}
 	if page.LeftOut > 0 {
 		cli.Note(cmd, "%s in the searched period could not be stored, because a node was too busy or its disk was full; the result may be incomplete",

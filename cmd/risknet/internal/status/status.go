@@ -53,16 +53,17 @@ type statusJSON struct {
 }
 
 type nodeJSON struct {
-	Name         string           `json:"name"`
-	Role         string           `json:"role"`
-	Lag          uint64           `json:"lag"`
-	AgeMillis    int64            `json:"age_ms"`
-	RulesVersion uint32           `json:"rules_version"`
-	Alarms       []string         `json:"alarms"`
-	Recording    *recordingJSON   `json:"recording,omitempty"`
-	Counters     *countersJSON    `json:"counters,omitempty"`
-	OwnControls  *ownControlsJSON `json:"own_controls,omitempty"`
-	Payments     *paymentsJSON    `json:"payments,omitempty"`
+	Name          string            `json:"name"`
+	Role          string            `json:"role"`
+	Lag           uint64            `json:"lag"`
+	AgeMillis     int64             `json:"age_ms"`
+	RulesVersion  uint32            `json:"rules_version"`
+	Alarms        []string          `json:"alarms"`
+	Recording     *recordingJSON    `json:"recording,omitempty"`
+	Counters      *countersJSON     `json:"counters,omitempty"`
+	OwnControls   *ownControlsJSON  `json:"own_controls,omitempty"`
+	Payments      *paymentsJSON     `json:"payments,omitempty"`
+	HistoryCopies []historyCopyJSON `json:"history_copies,omitempty"`
 }
 
 // waitingJSON counts the open inbox entries of one event type.
@@ -140,6 +141,7 @@ func showStatus(cmd *cobra.Command, c *client.Client) error {
 	}
 	out.warnOfOwnControls(cmd)
 	out.warnOfDifferentSettings(cmd)
+	out.warnOfHistoryCopies(cmd)
 	return readErr
 }
 
@@ -157,16 +159,17 @@ func (s *statusJSON) addNodes(rows []*apiv1.StatusRow) (ownRows []*apiv1.StatusR
 		}
 		ownRows = append(ownRows, row)
 		s.OwnNodes = append(s.OwnNodes, nodeJSON{
-			Name:         row.Name,
-			Role:         row.Role,
-			Lag:          row.Lag,
-			AgeMillis:    row.AgeMs,
-			RulesVersion: row.RulesVersion,
-			Alarms:       append([]string{}, row.Alarms...),
-			Recording:    newRecordingJSON(row.Recording),
-			Counters:     newCountersJSON(row.Counters),
-			OwnControls:  newOwnControlsJSON(row.OwnControls),
-			Payments:     newPaymentsJSON(row),
+			Name:          row.Name,
+			Role:          row.Role,
+			Lag:           row.Lag,
+			AgeMillis:     row.AgeMs,
+			RulesVersion:  row.RulesVersion,
+			Alarms:        append([]string{}, row.Alarms...),
+			Recording:     newRecordingJSON(row.Recording),
+			Counters:      newCountersJSON(row.Counters),
+			OwnControls:   newOwnControlsJSON(row.OwnControls),
+			Payments:      newPaymentsJSON(row),
+			HistoryCopies: newHistoryCopiesJSON(row.HistoryCopies),
 		})
 	}
 	return ownRows
