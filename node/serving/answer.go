@@ -30,6 +30,9 @@ func (s *Service) Answer(ctx context.Context, req *apiv1.CheckRequest, caller id
 	}
 	scratch := s.takeScratch(caller)
 	defer s.releaseScratch(scratch)
+	if err := s.shedder.requireCaller(ctx, s.shedder.clock()); err != nil {
+		return nil, err
+	}
 	response := &reply{}
 	if err := s.answer(ctx, scratch, request, response); err != nil {
 		return nil, err
@@ -215,7 +218,10 @@ func (s *Service) waitForMinSize(ctx context.Context, scratch *checkScratch) err
 	}
 	err := AwaitSize(ctx, s.checker, scratch.decoded.minSize, s.config.SizeWait)
 	scratch.setTime(s.config.Now()) // the wait may have taken seconds
-	return err
+	if err != nil {
+		return err
+	}
+	return s.shedder.requireCaller(ctx, s.shedder.clock())
 }
 
 // AwaitSize waits until the checker has applied at least size ledger entries. It returns an error

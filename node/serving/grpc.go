@@ -68,9 +68,12 @@ func rawMethod(name, fullName string, handler func(*Service, context.Context, []
 
 // check answers a CheckRequest.
 func (s *Service) check(ctx context.Context, request []byte) (any, error) {
-	started := s.shedder.clock()
 	scratch := s.takeScratch(s.config.CallerOf(ctx))
 	defer s.releaseScratch(scratch)
+	started := s.shedder.clock()
+	if err := s.shedder.requireCaller(ctx, started); err != nil {
+		return nil, err
+	}
 	scratch.recorderState.TraceID = traceID(ctx)
 	response := &reply{}
 	if err := s.answer(ctx, scratch, request, response); err != nil {
@@ -97,9 +100,12 @@ func (s *Service) CheckStream(stream grpc.BidiStreamingServer[apiv1.CheckBatchRe
 // done or if the node cannot answer, for example because its ledger is shorter than a check's
 // min_size.
 func (s *Service) Batch(ctx context.Context, request []byte, caller identity.Identity, response *wire.RawResponse) (count int, err error) {
-	started := s.shedder.clock()
 	scratch := s.takeScratch(caller)
 	defer s.releaseScratch(scratch)
+	started := s.shedder.clock()
+	if err := s.shedder.requireCaller(ctx, started); err != nil {
+		return 0, err
+	}
 	scratch.query.File = &scratch.batchRows
 	if count, err = s.answerBatch(ctx, scratch, request, nil, response); err == nil {
 		s.metrics.observeLatency(time.Duration(s.shedder.clock()-started), count)

@@ -28,7 +28,8 @@ import (
 //	when it is dequeued, if it waited too long or its caller gave up
 //	between the checks of a batch, if the caller gave up
 //
-// A check in JSON has already waited when its headers are read; see [jsonQueue].
+// A check in JSON has already waited when its headers are read; see [jsonQueue]. After a pause of the
+// process, the caller may have left unnoticed; see [loadShedder.requireCaller].
 //
 // Nothing is refused while the queue is short, so that a brief stall of the machine causes no
 // refusals. Calls other than checks are never refused.
@@ -46,7 +47,8 @@ type loadShedder struct {
 
 	started [startedSlots]atomic.Int64 // serial numbers of the calls that started last
 
-	json jsonQueue
+	json   jsonQueue
+	pauses pauseDetector
 
 	queuedBytes atomic.Int64 // bytes of queued messages on all streams
 

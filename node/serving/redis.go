@@ -1,7 +1,6 @@
 package serving
 
 import (
-	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -320,7 +319,7 @@ func (r *Redis) check(c *respConn, args [][]byte) {
 		c.appendError(classBadValue + singleLine(err))
 		return
 	}
-	resp, err := r.checks.Answer(context.Background(), req, r.callerOf(c))
+	resp, err := r.checks.Answer(c.ctx, req, r.callerOf(c))
 	if err != nil {
 		c.appendLookupError("", err)
 		return

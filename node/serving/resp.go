@@ -14,7 +14,7 @@ import (
 
 	"github.com/risknet/risknet/api/rpcerror"
 	"github.com/risknet/risknet/internal/access/identity"
-
+	"github.com/risknet/risknet/internal/sys/socketwait"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -22,6 +22,7 @@ import (
 // batch and writes all answers at once. It is used by a single goroutine.
 type respConn struct {
 	net.Conn
+	ctx              context.Context   // lets a check see whether the client has left
 	caller           identity.Identity // see Redis.callerOf
 	data             []byte            // input buffer
 	unansweredOffset int               // offset of the first unanswered byte in data
@@ -36,6 +37,10 @@ type respConn struct {
 	resp3        bool
 	transaction  *transaction // nil outside a transaction
 	answerCounts [redisAnswerKinds]uint32
+}
+
+func newRespConn(conn net.Conn) *respConn {
+	return &respConn{Conn: conn, ctx: socketwait.NewContext(context.Background(), conn)}
 }
 
 const (
@@ -79,7 +84,7 @@ func (r *Redis) Serve(ctx context.Context, listener net.Listener) error {
 		connections.Go(func() {
 			defer conn.Close()
 			defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
-			c := &respConn{Conn: conn}
+			c := newRespConn(conn)
 			_ = c.serve(r) // usually just a disconnect
 			if c.isRefused {
 				c.discardInput()

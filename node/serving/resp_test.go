@@ -25,7 +25,7 @@ func (r *Redis) sendInPieces(t *testing.T, input string, size int) string {
 	t.Helper()
 	client, server := net.Pipe()
 	done := make(chan struct{})
-	go func() { _ = (&respConn{Conn: server}).serve(r); close(done); _ = server.Close() }()
+	go func() { _ = newRespConn(server).serve(r); close(done); _ = server.Close() }()
 	got := make(chan string, 1)
 	go func() {
 		text, _ := io.ReadAll(client)

@@ -138,5 +138,6 @@ func (q *streamQueue) next() (*queuedMessage, error) {
 // also returns false if only one message is behind m, because clients normally send one ahead.
 func (q *streamQueue) hasWaitedTooLong(m *queuedMessage, checksPerMessage int) bool {
 	queuedBehind := q.waiting.Load()
-	return q.maxWait > 0 && queuedBehind > 1 && queuedBehind*int64(checksPerMessage) >= minQueueToShed && q.clock()-m.arrivedAt > int64(q.maxWait)
+	waitingSince := max(m.arrivedAt, q.pauses.holdUntil.Load()) // the wait after a pause is no overload
+	return q.maxWait > 0 && queuedBehind > 1 && queuedBehind*int64(checksPerMessage) >= minQueueToShed && q.clock()-waitingSince > int64(q.maxWait)
 }

@@ -68,9 +68,13 @@ func (s *Service) answerStream(stream checkStream) error {
 // answerBurst answers m and the messages that are queued behind it. The caller must call flush.
 func (h *streamHandler) answerBurst(ctx context.Context, m *queuedMessage) (err error) {
 	s := h.service
-	started, answeredMessages, checks := s.shedder.clock(), 0, 0
 	scratch := s.takeScratch(h.caller)
 	defer s.releaseScratch(scratch)
+	started, answeredMessages, checks := s.shedder.clock(), 0, 0
+	if err := s.shedder.requireCaller(ctx, started); err != nil {
+		m.release()
+		return err
+	}
 	scratch.stream, scratch.query.File = h, &h.file
 	for {
 		// This message has not been decoded yet, so use the previous message's number of checks as

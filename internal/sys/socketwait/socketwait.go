@@ -1,6 +1,7 @@
 // Package socketwait tells how long received data has waited before the program read it. An overloaded server's requests
 // wait in the kernel's socket buffers and in Go's run queue, where the server cannot count them. So this package asks
 // the kernel when it received the data. That works for TCP on Linux; elsewhere, nothing seems to wait.
+// It also tells whether the sender has closed the connection meanwhile.
 package socketwait
 
 import (
@@ -34,26 +35,21 @@ type timedConn interface{ lastArrival() *timestamp }
 // Wrapper is a connection around another one, such as that of package tls.
 type Wrapper interface{ NetConn() net.Conn }
 
-// NewContext returns a context for the requests of a connection from [Listen], which may be inside a [Wrapper].
+// NewContext returns a context for the requests of a connection, which may be inside a [Wrapper]. [Waited] requires a
+// connection from [Listen].
 func NewContext(ctx context.Context, conn net.Conn) context.Context {
-	for {
-		switch c := conn.(type) {
-		case timedConn:
-			return context.WithValue(ctx, contextKey{}, c.lastArrival())
-		case Wrapper:
-			conn = c.NetConn()
-		default:
-			return ctx
-		}
+	if wrapper, ok := conn.(Wrapper); ok {
+		return NewContext(ctx, wrapper.NetConn())
 	}
+	return context.WithValue(ctx, contextKey{}, conn)
 }
 
 // Waited returns the time since the kernel received the data that the context's connection read last.
 func Waited(ctx context.Context) (waited time.Duration, isKnown bool) {
-	last, ok := ctx.Value(contextKey{}).(*timestamp)
+	conn, ok := ctx.Value(contextKey{}).(timedConn)
 	if !ok {
 		return 0, false
 	}
-	at := last.Load()
+	at := conn.lastArrival().Load()
 	return time.Duration(time.Now().UnixNano() - at), at != 0
 }
