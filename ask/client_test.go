@@ -143,6 +143,33 @@ func TestCheckFailsOverFromUnresponsiveNode(t *testing.T) {
 	})
 }
 
+// A paused node counts a check unless its connection is closed.
+func TestAbandonedCheckClosesItsConnection(t *testing.T) {
+	for _, test := range []struct {
+		name           string
+		timeout, delay time.Duration
+		wantAbandoned  int32
+	}{
+		{"overtaken", 500 * time.Millisecond, 126 * time.Millisecond, 1},
+		{"overtaken early and paused", 20 * time.Millisecond, minConclusiveTimeout + time.Millisecond, 1},
+		{"overtaken early and only slow", 20 * time.Millisecond, minConclusiveTimeout - time.Millisecond, 0},
+	} {
+		runWithNodes(t, 2, func(t *testing.T, network *testNetwork) {
+			network.nodes[0].delay = test.delay
+			c := network.newClient(network.newConfig())
+			ctx, cancel := context.WithTimeout(t.Context(), test.timeout)
+			defer cancel()
+			if _, _, err := checkPayment(ctx, c); err != nil {
+				t.Fatal(err)
+			}
+			time.Sleep(time.Second)
+			if got := network.nodes[0].abandoned.Load(); got != test.wantAbandoned {
+				t.Errorf("%s: the node saw %d abandoned checks, want %d", test.name, got, test.wantAbandoned)
+			}
+		})
+	}
+}
+
 func TestNodeDiscovery(t *testing.T) {
 	runWithNodes(t, 3, func(t *testing.T, network *testNetwork) {
 		network.nodes[0].nonCheckResponse = `{"nodes":[{"institution":"acme","http":"127.0.0.1:1"},{"institution":"hub","http":"127.0.0.1:2"},{"institution":"acme","http":"127.0.0.1:3"},{"institution":"acme"}]}`

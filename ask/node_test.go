@@ -12,6 +12,7 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -30,7 +31,8 @@ type testNetwork struct {
 
 // testNode is a fake node that returns a canned response to every check.
 type testNode struct {
-	address string
+	address   string
+	abandoned atomic.Int32 // checks whose connection was closed during the delay
 
 	mu               sync.Mutex
 	status           int // HTTP status of answers; zero means 200
@@ -99,6 +101,9 @@ func (n *testNode) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		n.busy <- struct{}{}
 		time.Sleep(n.delay)
 		<-n.busy
+		if r.Context().Err() != nil {
+			n.abandoned.Add(1)
+		}
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()

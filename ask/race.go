@@ -201,7 +201,8 @@ func (r *race) markSlow(n *node) bool {
 	return wasReady
 }
 
-// check reads the answer even after ctx has ended, because a new connection would cost more.
+// check closes the connection if ctx ends before the answer arrives, so that a paused node does not count the check
+// when it resumes. But it first gives the node minConclusiveTimeout, because a new connection costs more than a check.
 func (n *node) check(ctx context.Context, header http.Header, request []byte) (*checkResponse, error) {
 	select {
 	case n.openRequests <- struct{}{}:
@@ -209,10 +210,12 @@ func (n *node) check(ctx context.Context, header http.Header, request []byte) (*
 	case <-ctx.Done():
 		return nil, &nodeError{state: ready, error: problem.Errorf("too many concurrent requests to %s", n.address)}
 	}
-	ctx, cancel := context.WithTimeout(n.client.ctx, requestTimeout)
-	defer cancel()
-	data, err := n.call(ctx, http.MethodPost, "/risknet.v1.Checks/Check", header, request)
-	if ctx.Err() != nil && err != nil { // nobody waits for this any more
+	callCtx, hangUp := context.WithTimeout(n.client.ctx, requestTimeout)
+	defer hangUp()
+	sentAt := time.Now()
+	defer context.AfterFunc(ctx, func() { time.AfterFunc(minConclusiveTimeout-time.Since(sentAt), hangUp) })()
+	data, err := n.call(callCtx, http.MethodPost, "/risknet.v1.Checks/Check", header, request)
+	if errors.Is(callCtx.Err(), context.DeadlineExceeded) && err != nil { // nobody waits for this any more
 		n.client.recordFailure(n, unreachable)
 	}
 	if protoErr, ok := err.(*protocolError); ok && protoErr.Code == "internal" {

@@ -37,12 +37,15 @@ type burstServer struct {
 func (n *network) startBurstServer() *burstServer {
 	s := &burstServer{}
 	burst, endBurst := context.WithCancel(n.t.Context())
-	server := httptest.NewUnstartedServer(answerChecks(func(w http.ResponseWriter, _ *http.Request, _ string) {
+	server := httptest.NewUnstartedServer(answerChecks(func(w http.ResponseWriter, r *http.Request, _ string) {
 		if s.checks.Add(1) == burstConnections {
 			endBurst()
 		}
-		<-burst.Done()
-		_, _ = io.WriteString(w, `{"advice": "allow"}`)
+		select {
+		case <-burst.Done():
+			_, _ = io.WriteString(w, `{"advice": "allow"}`)
+		case <-r.Context().Done():
+		}
 	}))
 	server.Config.ConnState = func(_ net.Conn, state http.ConnState) {
 		s.connections.Add(map[http.ConnState]int32{http.StateNew: 1, http.StateClosed: -1}[state])
@@ -71,4 +74,22 @@ func TestJavaClosesSpareConnectionsAfterABurst(t *testing.T) {
 		// The next check may begin before the last one's connection is idle, so a few stay in use.
 		return fmt.Sprintf("%d connections after %d checks", open, checks), checks > burstConnections && open > 0 && open <= 3
 	})
+}
+
+// A paused node counts a check unless its connection is closed.
+func TestJavaClosesTheConnectionOfAnAbandonedCheck(t *testing.T) {
+	installed.Require(t, "javac", javaJars)
+	n := startNetwork(t)
+	n.issueCertificate("java")
+	server := n.startBurstServer() // it never answers a single check
+	runToEnd(t, "javac", "-J"+quickJVM, "-d", binDir, "testdata/connections/Abandon.java")
+	client := exec.CommandContext(t.Context(), "java", quickJVM, "io.github.risknet.Abandon", n.path("java"), server.address)
+	client.Stderr = os.Stderr
+	input, err := client.StdinPipe()
+	must(t, err)
+	must(t, client.Start())
+	t.Cleanup(func() { _ = client.Wait() }) // it was killed
+	eventually(t, func() (string, bool) { return "no check", server.checks.Load() == 1 })
+	must(t, input.Close())
+	eventually(t, func() (string, bool) { return "an open connection", server.connections.Load() == 0 })
 }

@@ -134,6 +134,22 @@ class Pools(unittest.TestCase):
             self.want(call, number)
             self.wait_for_idle(1)
 
+    def test_a_cancelled_check_closes_only_its_own_connection(self):
+        spare, newest = self.burst(2)
+        call = Call(Request("A/B", {"n": 1}), 0, SimpleQueue(), hang_up_at=1)
+        self.pool.send_and_wait(call, SOON)
+        call.is_cancelled, self.now = True, 1
+        self.assertEqual([newest.read(), newest.read()], [b'{"n":1}', None])
+        spare.write(response(2))
+        self.want(self.send(2, NEVER), 2)
+
+    def test_a_check_that_is_cancelled_early_keeps_its_connection(self):
+        (server,) = self.burst(1)
+        call = Call(Request("A/B", {"n": 1}), 0, SimpleQueue(), is_cancelled=True, hang_up_at=1)
+        self.pool.send_and_wait(call, SOON)
+        server.answer(1)
+        self.wait_for_idle(1)
+
     def test_a_cooperative_socket_is_not_lent(self):
         self.socket_type = CooperativeSocket
         (server,) = self.burst(1)

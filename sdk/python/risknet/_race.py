@@ -9,6 +9,9 @@ from ._request import Json, Request, RisknetError
 from ._result import Mode, Result, Status, result_of, without_answer
 
 _DOWN_SECONDS = 0.1  # for each node while all are down, so that payments do not pile up
+# The connection of a cancelled check is closed, so that a paused node does not count the check when it
+# resumes. But the node first gets this time to answer, because a new connection costs more than a check.
+_HANG_UP_SECONDS = 0.1
 
 
 class Race:
@@ -47,10 +50,10 @@ class Race:
 
     def _ask_next(self) -> None:
         node = self._untried.pop(0)
-        call = Call(self._request, self._deadline, self._replies)
+        now = monotonic()
+        call = Call(self._request, self._deadline, self._replies, hang_up_at=now + _HANG_UP_SECONDS)
         self._asked[call] = node
         self._problems.setdefault(node, f"{node.pool.address}: no answer in time")
-        now = monotonic()
         self._alarm = now + self._nodes.slow
         if len(self._asked) == 1:  # no other node's reply can arrive meanwhile
             node.pool.send_and_wait(call, min(self._nodes.slow, self._deadline - now))

@@ -14,6 +14,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import javax.net.ssl.SSLException;
 
@@ -29,11 +30,35 @@ final class Pool {
   private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(30);
   /** A late answer is still read, because a new connection would cost more. */
   private static final long MIN_READ_MILLIS = 2000;
+  /** The time that a node gets to answer an abandoned check, for the same reason. */
+  private static final long HANG_UP_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-  private static final class Call extends CompletableFuture<JsonObject> {
-    Request request;
-    long deadline;
-    boolean isRepeated;
+  static final class Call extends CompletableFuture<JsonObject> {
+    private final long hangUpAt = System.nanoTime() + HANG_UP_NANOS;
+    /** Set while the answer is awaited. Only the thread that clears it may reuse or close it. */
+    private final AtomicReference<Connection> connection = new AtomicReference<>();
+    private Request request;
+    private long deadline;
+    private boolean isRepeated;
+
+    /** Cancels a check and closes its connection, so that a paused node does not count it later. */
+    void abandon() {
+      if (cancel(false)) {
+        long delay = hangUpAt - System.nanoTime();
+        delayedExecutor(delay, TimeUnit.NANOSECONDS, Runnable::run).execute(this::hangUp);
+      }
+    }
+
+    private void hangUp() {
+      Connection awaited = connection.getAndSet(null);
+      try {
+        if (awaited != null) {
+          awaited.close();
+        }
+      } catch (IOException expected) {
+        // The connection has ended in any case.
+      }
+    }
   }
 
   final String address;
@@ -60,7 +85,7 @@ final class Pool {
   }
 
   /** Queues a call. The caller keeps its own time, and cancels the future when it gives up. */
-  synchronized CompletableFuture<JsonObject> send(Request request, long deadline) {
+  synchronized Call send(Request request, long deadline) {
     Call call = new Call();
     call.request = request;
     call.deadline = deadline;
@@ -187,15 +212,20 @@ final class Pool {
     for (Call call = take(born); call != null; call = take(born)) {
       long millisLeft = TimeUnit.NANOSECONDS.toMillis(call.deadline - System.nanoTime());
       int timeout = (int) Math.max(millisLeft, MIN_READ_MILLIS);
+      call.connection.set(connection);
       try {
         call.complete(connection.exchange(call.request, timeout));
       } catch (RisknetException e) {
         call.completeExceptionally(e);
       } catch (IOException | RuntimeException | LinkageError e) {
-        if (!repeatAfterBreak(call, born)) {
+        boolean isAbandoned = call.connection.getAndSet(null) == null;
+        if (!isAbandoned && !repeatAfterBreak(call, born)) {
           call.completeExceptionally(explain(e, connection));
         }
         return;
+      }
+      if (call.connection.getAndSet(null) == null) {
+        return; // the answer arrived just as the call was abandoned
       }
     }
   }

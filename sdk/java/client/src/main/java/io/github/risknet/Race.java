@@ -20,7 +20,7 @@ final class Race {
   private final Request request;
   private final long began = System.nanoTime();
   private final CompletableFuture<Result> result = new CompletableFuture<>();
-  private final Map<Node, Future<?>> asked = new LinkedHashMap<>(); // and not yet answered
+  private final Map<Node, Pool.Call> asked = new LinkedHashMap<>(); // and not yet answered
   private final Map<Node, String> problems = new LinkedHashMap<>();
   private Deque<Node> untried;
   private long deadline;
@@ -50,7 +50,7 @@ final class Race {
     Node node = untried.remove();
     newest = node;
     wakeAfter(nodes.slowNanos);
-    CompletableFuture<JsonObject> call = node.pool.send(request, deadline);
+    Pool.Call call = node.pool.send(request, deadline);
     asked.put(node, call);
     problems.putIfAbsent(node, node.pool.address + ": no answer in time");
     call.whenComplete((answer, failure) -> onReply(node, answer, failure));
@@ -177,6 +177,6 @@ final class Race {
     Duration elapsed = Duration.ofNanos(System.nanoTime() - began);
     result.complete(new Result(mode, onNoAnswer, status, answer, problem, elapsed));
     alarm.cancel(false);
-    asked.values().forEach(call -> call.cancel(false));
+    asked.values().forEach(Pool.Call::abandon);
   }
 }
