@@ -376,6 +376,21 @@ groups:
           summary: "{{ $labels.instance }} is overwriting its oldest recorded checks, because it is low on disk space."
           log: "the recorded checks have no more space"
           runbook: docs/operate/faults.md#full-disk
+      - alert: RisknetHistoryBehind
+        expr: risknet_alarm{alarm="history_behind"} == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} lacks decisions of another of your nodes, so the loss of one disk may lose them."
+          log: "the copy of the history of"
+          runbook: docs/reference/alarms.md
+      - alert: RisknetHistoryTooLarge
+        expr: risknet_alarm{alarm="history_too_large"} == 1
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has no space for the older history of your other nodes. Run risknet status to see how much it needs."
+          log: "the older history of your other nodes does not fit"
+          runbook: docs/reference/alarms.md
       - alert: RisknetDescriptors
         expr: risknet_alarm{alarm="descriptors"} == 1
         labels: {severity: critical}

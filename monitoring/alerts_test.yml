@@ -225,6 +225,8 @@ tests:
       - {series: 'risknet_alarm{instance="n1", alarm="rules_braked"}', values: 0x9 1x90}
       - {series: 'risknet_alarm{instance="n1", alarm="disk_full"}', values: 0x9 1x90}
       - {series: 'risknet_alarm{instance="n1", alarm="records_capped"}', values: 0x9 1x90}
+      - {series: 'risknet_alarm{instance="n1", alarm="history_behind"}', values: 0x9 1x90}
+      - {series: 'risknet_alarm{instance="n1", alarm="history_too_large"}', values: 0x9 1x90}
       - {series: 'risknet_alarm{instance="n1", alarm="descriptors"}', values: 0x9 1x90}
       - {series: 'risknet_alarm{instance="n1", alarm="data_gone"}', values: 0x9 1x90}
       - {series: 'risknet_alarm{instance="n1", alarm="clock"}', values: 0x9 1x90}
@@ -276,6 +278,8 @@ tests:
           - {labels: '{alertname="RisknetRulesBraked", alarm="rules_braked"}', value: 1}
           - {labels: '{alertname="RisknetDiskFull", alarm="disk_full"}', value: 1}
           - {labels: '{alertname="RisknetRecordsCapped", alarm="records_capped"}', value: 1}
+          - {labels: '{alertname="RisknetHistoryBehind", alarm="history_behind"}', value: 1}
+          - {labels: '{alertname="RisknetHistoryTooLarge", alarm="history_too_large"}', value: 1}
           - {labels: '{alertname="RisknetDescriptors", alarm="descriptors"}', value: 1}
           - {labels: '{alertname="RisknetDataGone", alarm="data_gone"}', value: 1}
           - {labels: '{alertname="RisknetClock", alarm="clock"}', value: 1}

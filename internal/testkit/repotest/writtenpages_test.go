@@ -7,7 +7,7 @@ import (
 )
 
 // maxManualWords limits the written English pages. Lower it when the manual shrinks.
-const maxManualWords = 63_800
+const maxManualWords = 64_100
 
 var generatedMark = regexp.MustCompile(`generated.*go generate`)
 

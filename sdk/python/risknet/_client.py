@@ -247,7 +247,7 @@ class Client:
             send()
 
     def alerts(self, cursor: str = "") -> AlertPage:
-        """Returns the alerts after a cursor. Nodes that are down raise nothing."""
+        """Returns the alerts after a cursor. A node that is down raises nothing; the others have them."""
         return self._running.alerts.read(cursor)
 
     def report(self, report: Report) -> ReportStatus:

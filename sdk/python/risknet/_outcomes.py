@@ -88,7 +88,7 @@ class OutcomeSender:
         for item, result in zip(batch, results, strict=True):
             if len(batch) > 1 and "report fewer outcomes" in result.get("error", ""):
                 crowded.append(item)
-            elif result.get("error") or not result.get("decisions"):  # with both, a node lacks the outcome
+            elif result.get("error") or not result.get("decisions"):  # only v0.10.0 sends both
                 self._fail(item, result.get("error", ""))
         self._send_halves(crowded)
 

@@ -113,7 +113,7 @@ final class OutcomeSender {
       if (batch.size() > 1 && text.contains("report fewer outcomes")) {
         crowded.add(batch.get(i));
       } else if (!text.isEmpty() || Json.number(results.get(i), "decisions") == 0) {
-        fail(batch.get(i), text); // even if another node has recorded it
+        fail(batch.get(i), text); // v0.10.0 can send an error with decisions
       }
     }
     sendHalves(crowded);

@@ -185,7 +185,10 @@ public final class Risknet implements AutoCloseable {
     sendOrQueue(payment, () -> nodes.call(request));
   }
 
-  /** Returns the alerts after a cursor, which is "" at first. Nodes that are down throw nothing. */
+  /**
+   * Returns the alerts after a cursor, which is "" at first. A node that is down causes no
+   * exception, and the other nodes raise the same alerts.
+   */
   public AlertPage alerts(String cursor) {
     return alerts.read(cursor);
   }
