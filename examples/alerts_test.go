@@ -16,7 +16,7 @@ func TestAlertsContinueAfterConnectionsWereLost(t *testing.T) {
 	n := startNetwork(t)
 	n.addRelays()
 	n.issueCertificate("alerts")
-	alerts := n.watch(t, "node", filepath.Join(n.copyExample(t, "node"), "alerts.mjs"), "alerts", n.nodes[1].API, n.nodes[2].API)
+	alerts := n.watch(t, "node", filepath.Join(n.copyExample(t, "node"), "alerts.mjs"), "alerts", n.nodes[2].API)
 	for i, merchant := range []string{"0102/4713", "0102/4714"} {
 		transaction := []string{"A-1", "A-2"}[i]
 		n.runAs("member-1", "check", "--subject", "payee.merchant="+merchant, "--transaction-id", transaction, "--amount", "9900", "--currency", "CNY")

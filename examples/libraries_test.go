@@ -165,11 +165,15 @@ func TestLibrariesTreatTwoAnswersAsOnePayment(t *testing.T) {
 			return stored, strings.Count(stored, payments[i]) == 2
 		})
 	}
+	for range 2 { // both nodes raise the alert of each
+		n.runAs("member-1", "check", "--subject", "payee.merchant="+merchants[0], "--amount", "9900", "--currency", "CNY")
+		payments = append(payments, "no-id")
+	}
 	n.report("merchant", strings.Join(merchants, "\n"))
 	for _, node := range n.nodes[1:] {
 		eventually(t, func() (string, bool) {
-			alerts := n.runAs("member-1", "--endpoint", node.API, "alerts", "tail")
-			return alerts, strings.Count(alerts, "-call-") >= len(payments)
+			alerts := n.runAs("member-1", "--endpoint", node.API, "alerts", "tail", "-o", "ndjson")
+			return alerts, strings.Count(alerts, "\n") >= len(payments)+len(all)
 		})
 	}
 	slices.Sort(payments)

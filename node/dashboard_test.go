@@ -59,7 +59,8 @@ var dashboard = []struct {
 		{"timeseries", "Free disk", "bytes", 8, []query{{`risknet_disk_free_bytes{}`, "{{instance}} data"}, {`risknet_anchor_free_bytes{}`, "{{instance}} anchor"}, {`risknet_setting{name="disk.reserve",}`, "{{instance}} reserve"}}, "Below the reserve, the node accepts no new commands. The anchor is a separate directory in which the node records its last log position."},
 		{"timeseries", "Memory", "bytes", 8, []query{{`process_resident_memory_bytes{}`, "{{instance}}"}}, "Memory of the whole process."},
 		{"timeseries", "Processor", "percentunit", 8, []query{{`rate(process_cpu_seconds_total{}[$__rate_interval])`, "{{instance}}"}}, "1 is one core."},
-		{"timeseries", "How far back the node remembers", "s", 24, []query{
+		{"timeseries", "Lag of the copied history", "s", 8, []query{{`risknet_history_lag_seconds{}`, "{{instance}}"}}, "Time since the node last had all records of your other nodes."},
+		{"timeseries", "How far back the node remembers", "s", 16, []query{
 			{`risknet_dynamics_reach_seconds{}`, "{{instance}} velocity"}, {`risknet_journal_reach_seconds{}`, "{{instance}} look-back alerts"}, {`risknet_decisions_reach_seconds{}`, "{{instance}} answers"}},
 			"The curves show how far back rules can count payments, how far back a new listing raises alerts, and how long answers can be looked up."},
 	}},

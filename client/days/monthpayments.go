@@ -18,8 +18,8 @@ import (
 const (
 	// maxMonthDecisions bounds the memory of one count.
 	maxMonthDecisions = 200_000
-	// maxRecountedPayments is the size up to which a month is recounted from its decisions. The nodes' own
-	// count is much faster, but counts a payment at each node that checked it.
+	// maxRecountedPayments is the size up to which a month is recounted from its decisions. The node's own
+	// count is much faster, but counts a payment in both months if its retry comes after midnight.
 	maxRecountedPayments = 20_000
 )
 

@@ -162,7 +162,7 @@ func (j *fraudJudge) weigh(c *fraudCase) verdict {
 
 func (j *fraudJudge) reportByEvidence(c *fraudCase) {
 	if c.payee != nil && !j.evidence.hasAllNodes() && !j.IsFileComplete {
-		c.leaveOut(i18n.Textf("the payers cannot be counted while one of your nodes is unreachable; run the command again later"))
+		c.leaveOut(i18n.Textf("the payers cannot be counted until the records of your other nodes are copied; run the command again later"))
 		return
 	}
 	v := j.weigh(c)

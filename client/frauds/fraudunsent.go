@@ -48,7 +48,7 @@ func (f *FraudFinder) Err(isStrict bool) error {
 		return problem.Errorf("%s: missing or invalid for every fraud in the file; check the column, and add --institution-code if its numbers lack the institution's code",
 			strings.Join(f.Subjects, ", "))
 	case len(f.Unreachable()) > 0:
-		return problem.Errorf("node: %s cannot be reached, so reports, downgrades or testimony may be missing; start that node, or have the hub remove it",
+		return problem.Errorf("node: not all records of %s have been copied, so reports, downgrades or testimony may be missing; run the command again later, and if that node is down, start it or have the hub remove it",
 			strings.Join(f.Unreachable(), ", "))
 	case missed != "":
 		return problem.Errorf("file: lacks the fraud %q, which was confirmed over a day ago; make sure that your export still runs, and has the transaction ids of your checks", missed)
@@ -63,7 +63,7 @@ func (j *fraudJudge) holdBack(c *fraudCase) bool {
 	knewAllFrauds := func(l *apiv1.Listing) bool { return l.ChangedAtMs >= c.confirmedAt }
 	switch {
 	case !j.evidence.hasAllNodes() && slices.ContainsFunc(c.listings, knewAllFrauds):
-		c.leaveOut(i18n.Textf("held back, because a node that cannot be reached may hold a correction"))
+		c.leaveOut(i18n.Textf("held back, because another node may have a correction that is not copied yet"))
 	case j.lossEntry != "" && len(c.listings) > 0:
 		c.leaveOut(i18n.Textf("held back, because a correction may have been lost; record the lost findings again, then run risknet inbox done %s", j.lossEntry))
 	case c.payee != nil && j.evidence.hasUnreadableRows(c):

@@ -1,9 +1,9 @@
 // Tells of payments that should not have passed, because their payee was listed afterwards, and of stopped ones that can
 // go on, because the rules have changed. Once: npm install
 //
-//     node alerts.mjs TLS NODE [NODE]
+//     node alerts.mjs TLS NODE
 //
-// TLS and NODE are as for check.mjs. Name all nodes that you ask: each tells of its own answers.
+// TLS and NODE are as for check.mjs. One node is enough: each has the alerts of all your payments.
 import { setTimeout as pause } from 'node:timers/promises'
 import { Node } from './node.mjs'
 
@@ -22,5 +22,5 @@ async function watch(node) {
   }
 }
 
-const [tls, ...addresses] = process.argv.slice(2)
-await Promise.all(addresses.map(address => watch(new Node(address, tls, 'Alerts'))))
+const [tls, address] = process.argv.slice(2)
+await watch(new Node(address, tls, 'Alerts'))

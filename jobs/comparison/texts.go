@@ -19,7 +19,7 @@ func (r *Result) Summary(formatTime func(int64) string) i18n.Text {
 // Warnings says which data is missing.
 func (r *Result) Warnings(formatTime func(int64) string) (texts []i18n.Text) {
 	if len(r.Unreachable) > 0 {
-		texts = append(texts, i18n.Textf("Some or all decisions from %s are missing. Compare again when all your nodes are reachable.",
+		texts = append(texts, i18n.Textf("Some or all decisions from %s are missing. Compare again when they have been copied.",
 			strings.Join(r.Unreachable, ", ")))
 	}
 	for _, m := range r.Missing {

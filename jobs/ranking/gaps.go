@@ -49,7 +49,7 @@ func (t *Table) Warnings(formatTime func(int64) string) (texts []i18n.Text) {
 		}
 	}
 	add(t.Order == ByPayers, i18n.Textf("Payments cannot be counted, so merchants are ranked by payers, without a share."))
-	add(len(t.Unreachable) > 0, i18n.Textf("%s is unreachable, so its decisions are not shown.", strings.Join(t.Unreachable, ", ")))
+	add(len(t.Unreachable) > 0, i18n.Textf("Not all decisions of %s have been copied to this node yet.", strings.Join(t.Unreachable, ", ")))
 	add(t.CompleteFromMs != 0, i18n.Textf("Some decisions from before %s were deleted.", formatTime(t.CompleteFromMs)))
 	add(t.LeftOut > 0, i18n.Textf("Decisions that a busy or full node did not store: %s.", i18n.Number(t.LeftOut)))
 	add(t.LacksIndex, i18n.Textf("Counting requires your own nodes, each with the journal turned on."))

@@ -62,7 +62,7 @@ func (p *ImportPlan) compareWithPayments(ctx context.Context, open func() (*clie
 func (p *ImportPlan) warnOfPayments() {
 	f := p.Payments
 	if len(f.UnreachableNodes) > 0 {
-		p.Warnings.add(WarnNotCompared, i18n.Textf("the list was not compared with the payments stored on %s, which did not respond",
+		p.Warnings.add(WarnNotCompared, i18n.Textf("the list was not compared with all payments of %s, because some are not copied yet",
 			strings.Join(f.UnreachableNodes, ", ")))
 	}
 	if len(f.NodesWithoutJournal) > 0 {

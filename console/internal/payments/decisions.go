@@ -194,7 +194,7 @@ func showDecisions(pc *web.Page, page *decisionsView, err error) error {
 // explainMissingDecisions returns the reasons why a list of decisions may be incomplete.
 func explainMissingDecisions(pc *web.Page, request *apiv1.ListDecisionsRequest, results *decisionResults) (gaps []string) {
 	if names := results.lastResponse.Unreachable; len(names) > 0 {
-		gaps = append(gaps, pc.Translate("%s is unreachable, so its decisions are not shown.", strings.Join(names, ", ")))
+		gaps = append(gaps, pc.Translate("Not all decisions of %s have been copied to this node yet.", strings.Join(names, ", ")))
 	}
 	for _, m := range results.lastResponse.Missing {
 		gaps = append(gaps, pc.Translate("Note: %s.", stored.DescribeMissing(m, web.FormatTime)))

@@ -131,7 +131,7 @@ func figuresOf(pc *web.Page, all, stopped, frauds paymentSum) []web.Stat {
 
 func gapsOf(pc *web.Page, c *apiv1.Coverage) (gaps []string) {
 	if names := c.GetUnreachable(); len(names) > 0 {
-		gaps = append(gaps, pc.Translate("%s is unreachable, so its decisions are not shown.", strings.Join(names, ", ")))
+		gaps = append(gaps, pc.Translate("Not all decisions of %s have been copied to this node yet.", strings.Join(names, ", ")))
 	}
 	if from := c.GetSearchedFromMs(); from > 0 {
 		gaps = append(gaps, pc.Translate("These figures are complete only from %s onward, because earlier decisions were recorded under another token key or without the journal. Search for the identifier, or click “View all”.",

@@ -182,7 +182,7 @@ func (h *Handlers) findPayments(pc *web.Page, s *client.SearchText) (hits []sear
 	})
 	if len(decisions) == 0 {
 		if err == nil && len(unreachable) > 0 {
-			err = web.Errorf("%s is unreachable, and may have this payment", strings.Join(unreachable, ", "))
+			err = web.Errorf("%s may have this payment; not all its decisions have been copied to this node yet", strings.Join(unreachable, ", "))
 		}
 		return nil, err
 	}

@@ -251,7 +251,7 @@ func newBenefitView(pc *web.Page, b *benefit) *benefitView {
 		view.Period = pc.JoinSentences(view.Period, pc.Translate("Some payment outcomes from before %s were deleted for lack of space.", pc.FormatDayAndTime(from)))
 	}
 	if len(b.unreachable) > 0 {
-		view.Warning = pc.Translate("%s is unreachable, so its decisions are not shown.", strings.Join(b.unreachable, ", "))
+		view.Warning = pc.Translate("Not all decisions of %s have been copied to this node yet.", strings.Join(b.unreachable, ", "))
 	}
 	return view
 }

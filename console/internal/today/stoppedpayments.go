@@ -295,7 +295,7 @@ func missingAnswersReason(pc *web.Page, s *stoppedSummary) string {
 	if !s.isComplete {
 		return pc.Translate("this page reads only the latest decisions")
 	}
-	return pc.Translate("the other decisions were not stored or are on an unreachable node")
+	return pc.Translate("the other decisions were not stored or are not copied yet")
 }
 
 // figures returns the start page's figures that are computed from individual answers.

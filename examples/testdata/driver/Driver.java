@@ -1,5 +1,4 @@
 import io.github.risknet.Action;
-import io.github.risknet.Alert;
 import io.github.risknet.AlertPage;
 import io.github.risknet.Mode;
 import io.github.risknet.Outcome;
@@ -100,7 +99,7 @@ class Driver {
       case "alerts":
         AlertPage page = risknet.alerts(argument.equals("-") ? "" : argument);
         return page.alerts().stream()
-            .map(Alert::transactionId)
+            .map(alert -> alert.transactionId().isEmpty() ? "no-id" : alert.transactionId())
             .reduce(page.cursor(), (a, b) -> a + " " + b);
       case "report":
         ReportStatus created = risknet.report(Report.of(id, 12).subject("merchant", argument));

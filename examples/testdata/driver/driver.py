@@ -42,7 +42,7 @@ def run(key, verb, argument):
         return "recorded"
     if verb == "alerts":
         page = client.alerts("" if argument == "-" else argument)
-        return " ".join([page.cursor, *(alert.transaction_id for alert in page.alerts)])
+        return " ".join([page.cursor, *(alert.transaction_id or "no-id" for alert in page.alerts)])
     if verb == "report":
         created = client.report(Report(key, 12, [Subject("merchant", argument)]))
         return f"{created.outcome} {client.report_status(key).state}"

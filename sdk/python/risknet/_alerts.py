@@ -14,7 +14,7 @@ from ._tls import Tls
 _MAX_REMEMBERED = 50_000
 _SAME_PAYMENT_MILLIS = 60_000
 # These are the same in the alerts of two nodes that have answered one payment.
-_KEY = ("what", "cause", "listing", "rulesChange", "adviceNow", "transactionId", "amount", "currency")
+_KEY = ("what", "cause", "listing", "rulesChange", "adviceNow", "amount", "currency")
 
 
 @dataclass(frozen=True)
@@ -107,9 +107,9 @@ class AlertReader:
 
     def _is_twin(self, node: str, json: Json) -> bool:
         """Gives the same verdict if the program asks again with an old cursor."""
-        if "transactionId" not in json:
-            return False
-        key, checked_at, cursor = tuple(map(json.get, _KEY)), int(json["checkedAtMs"]), json["cursor"]
+        checked_at, cursor = int(json["checkedAtMs"]), json["cursor"]
+        # Without a transaction id, only its time tells a check from others of the same amount.
+        key = (*map(json.get, _KEY), json.get("transactionId", checked_at))
         first = self._told.get(key)
         if (
             first

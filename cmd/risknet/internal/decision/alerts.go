@@ -86,7 +86,7 @@ the check, and the current advice based on that listing.
 Your private lists and exceptions raise alerts too, if they are stricter than observe. Such an alert
 has the list "private".
 
-Each node has alerts only for the payments that it checked, so read the alerts of all your nodes.
+Each node has the alerts of all your payments, so read those of one node.
 Every alert has a number, called its cursor. To get each alert only once, pass the cursor of the
 last alert that you handled to --after.
 

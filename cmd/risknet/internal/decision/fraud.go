@@ -94,7 +94,7 @@ own reports after a confirmed_good outcome. With --code or --tier, it bypasses t
 fraud in the file, and no automatic run downgrades those reports. Other flags, such as --level, work
 as in "risknet list import".
 
-The command sends what it can. It then exits with 1 if one of your nodes was unreachable, if it held
+The command sends what it can. It then exits with 1 if another node's records are missing, if it held
 back a report on a fraud confirmed in the last week, or if your export seems to have stopped.`,
 		Example: "  risknet decision report --file payments.csv --subject payee.terminal\n" +
 			"  risknet decision report --file investigated.csv --subject payee.merchant --code 12 --dry-run\n" +
@@ -207,7 +207,7 @@ func findFraudSubjects(
 		return nil, err
 	}
 	if len(unreachableNodes) > 0 {
-		cli.Note(cmd, "%s cannot be reached; frauds recorded only on that node are missing", strings.Join(unreachableNodes, ", "))
+		cli.Note(cmd, "not all records of %s have been copied to this node, so frauds may be missing", strings.Join(unreachableNodes, ", "))
 	}
 	err = finder.Choose(cmd.Context(), rows, func(f frauds.Fraud) {
 		// f.Left is the reason for leaving the subject out, or empty.

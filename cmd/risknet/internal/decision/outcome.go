@@ -210,8 +210,7 @@ func reportOutcomeFile(cmd *cobra.Command, c *client.Client, o *OutcomeOptions) 
 		for i, r := range results {
 			if r.Error != "" {
 				out.LineErrors = append(out.LineErrors, shared.FailedCheckJSON{Line: lineNumbers[i], Error: r.Error})
-			}
-			if r.Error == "" || r.Decisions > 0 { // with both, another node lacks the outcome
+			} else {
 				out.countRecorded(batch[i].Result, r)
 			}
 		}
@@ -258,9 +257,6 @@ func reportOutcomeFile(cmd *cobra.Command, c *client.Client, o *OutcomeOptions) 
 	slices.SortFunc(out.LineErrors, func(a, b shared.FailedCheckJSON) int { return a.Line - b.Line })
 	if err := cli.Emit(cmd, out, func(w io.Writer) { printOutcomes(w, &out) }); err != nil || len(out.LineErrors) == 0 {
 		return err
-	}
-	if out.Recorded == out.Read {
-		return problem.Errorf("file: all outcomes were recorded, but not at all your nodes; send the file again when they are reachable")
 	}
 	return problem.Errorf("file: failed to record %s of %s; see the errors in the output",
 		cli.FormatCount(out.Read-out.Recorded), i18n.Count(out.Read, "outcome"))

@@ -213,7 +213,7 @@ func (t *trialJSON) print(w io.Writer) {
 }
 
 func printCountingLimits(w io.Writer) {
-	cli.Printf(w, "a payment checked at two nodes counts twice; matches and trials also count checks outside a payment, such as onboarding\n")
+	cli.Printf(w, "matches and trials also count checks outside a payment, such as onboarding\n")
 }
 
 // printBreakdown prints payment counts by rule, advice, channel and amount. It omits rows whose

@@ -59,8 +59,10 @@ public final class Alert {
 
   /** Returns what is the same in the alerts of two nodes that have answered one payment. */
   List<Object> key() {
+    // Without a transaction id, only its time tells a check from others of the same amount.
+    Object payment = transactionId().isEmpty() ? checkedAt() : transactionId();
     return List.of(what(), cause(), listing(), Json.text(json, "rulesChange"), adviceNow(),
-        transactionId(), amount(), currency());
+        payment, amount(), currency());
   }
 
   String cursor() {

@@ -77,9 +77,6 @@ final class AlertReader {
 
   /** Gives the same verdict if the program asks again with an old cursor. */
   private boolean isTwin(String node, Alert alert) {
-    if (alert.transactionId().isEmpty()) {
-      return false;
-    }
     Told first = told.get(alert.key());
     boolean isSamePayment = first != null
         && Duration.between(first.checkedAt, alert.checkedAt()).abs().compareTo(SAME_PAYMENT) < 0;
