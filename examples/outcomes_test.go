@@ -91,10 +91,13 @@ func TestLibrariesRecordAListOfOutcomes(t *testing.T) {
 	})
 	n.testnet("kill", "n2")
 	all.forEach(t, "the first node is down", func(t *testing.T, d *driver) {
-		rows := outcomeRows(d.name+"-failover", 20, "approved", "unavailable") // n2 may have another check of each
+		rows := outcomeRows(d.name+"-failover", 20, "approved", "ok")
 		d.sendRows(t, "checks", rows)
-		d.wantOutcomes(t, append(rows, outcomeRow{"maybe-at-n2", goodMerchant, firstPhone, "approved", "unavailable"}))
+		d.wantOutcomes(t, append(rows,
+			outcomeRow{"maybe-at-n2", goodMerchant, firstPhone, "approved", "ok"}, // it waits for n2
+			outcomeRow{d.name + "-9", goodMerchant, firstPhone, "charged_back", "ok"}))
 		n.wantOutcomeStored(t, rows[19].id, "approved")
+		n.wantOutcomeStored(t, d.name+"-9", "charged_back") // n2 has checked it
 	})
 }
 

@@ -29,6 +29,7 @@ import (
 	"github.com/risknet/risknet/node/controls/ownrules"
 	"github.com/risknet/risknet/node/history/answers"
 	"github.com/risknet/risknet/node/history/closeddays"
+	"github.com/risknet/risknet/node/history/copies"
 	"github.com/risknet/risknet/node/history/imports"
 	"github.com/risknet/risknet/node/history/trials"
 	"github.com/risknet/risknet/node/history/usual"
@@ -134,7 +135,7 @@ func newStoppedNode(t testing.TB) *stoppedNode {
 	n.access, n.institution = newAccess(&n.base, nil), newOwnInstitution(&n.base)
 	// These empty services can be registered, but cannot handle calls.
 	n.features = features{shared: &shared.Store{}, closedDays: &closeddays.Keeper{}, cluster: &cluster.Service{}, inbox: &inbox.Keeper{}, complaints: &complaints.Service{}, trials: &trials.Service{}, paymentCounts: &usual.Keeper{},
-		answers: &answers.Service{Env: n.newEnv(), Recorder: decisions.NewRecorder(decisions.NodeIDPrefixOf(n.id), nil, 0)}, drafts: &drafts.Keeper{}, permits: &permits.Service{}, registry: &registry.Service{}, imports: &imports.Service{},
+		answers: &answers.Service{Env: n.newEnv(), Copies: copies.New(n.newEnv()), Recorder: decisions.NewRecorder(decisions.NodeIDPrefixOf(n.id), nil, 0)}, drafts: &drafts.Keeper{}, permits: &permits.Service{}, registry: &registry.Service{}, imports: &imports.Service{},
 		exceptions: &exceptions.Keeper{}, identityChecks: &exceptions.IdentityChecks{}}
 	n.features.backups, n.features.losses = &backups.Service{}, &losses.Keeper{}
 	n.features.ownLists = &ownlists.Keeper{}

@@ -166,22 +166,3 @@ func TestEventOverAColleaguesResultMakesAnEntry(t *testing.T) {
 		network.wantNewConflicts("a payment", fmt.Sprintf("entry %[1]s: done confirmed / entry %[1]s: new event", id))
 	})
 }
-
-// An outcome is stored beside its answer, at one node, so there is nothing to merge.
-func TestOutcomeIsNotAcknowledgedWithoutTheNodeOfItsAnswer(t *testing.T) {
-	dir := t.TempDir()
-	synctest.Test(t, func(t *testing.T) {
-		network, cleanup := newInboxNetwork(t, dir)
-		defer cleanup()
-		network.must(network.runAt(network.nodes[0], payMerchant("shop", "T-1")))
-		network.cutOff(func() {
-			network.must(network.runAt(network.nodes[1], func(ctx context.Context, c *client.Client) error {
-				results, err := c.ReportOutcomes(ctx, []*apiv1.PaymentOutcome{{TransactionId: "T-1", Result: "charged_back"}})
-				if err == nil && !strings.Contains(results[0].Error, "report the outcome again") {
-					t.Errorf("got %v, want the advice to report the outcome again", results[0])
-				}
-				return err
-			}))
-		})
-	})
-}
