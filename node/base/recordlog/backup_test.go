@@ -41,8 +41,8 @@ func TestRestoreKeepsEachRecordOnceAndNothingExpired(t *testing.T) {
 	for range 2 {
 		saved := filepath.Join(root, "saved")
 		require(os.CopyFS(saved, os.DirFS(source)))
-		require(Restore(saved, dir, now.UnixMilli(), options))
-		require(Restore(saved, dir, now.UnixMilli(), options)) // as after a crash
+		require(Restore(saved, dir, "", now.UnixMilli(), options))
+		require(Restore(saved, dir, "", now.UnixMilli(), options)) // as after a crash
 		if got := use(dir); !slices.Equal(got, []string{"a", "b", "c", "d", "e"}) {
 			t.Errorf("got %q", got)
 		}

@@ -31,7 +31,7 @@ func TestInterruptedRestoreIsFinished(t *testing.T) {
 		requireSuccess(t, l.Flush(), l.Close())
 	}
 	var wantGaps []Gap
-	for stepsDone, name := range []string{"uninterrupted", "backup moved", "records merged", "local log moved away", "merged log in place"} {
+	for stepsDone, name := range []string{"uninterrupted", "backup moved", "history added", "segments added", "backup removed"} {
 		t.Run(name, func(t *testing.T) {
 			root := t.TempDir()
 			saved, dir := filepath.Join(root, "saved"), filepath.Join(root, "log")
@@ -40,15 +40,19 @@ func TestInterruptedRestoreIsFinished(t *testing.T) {
 			write(t, dir, 2000, "local")
 			steps := []func() error{
 				func() error { return moveDir(saved, dir+".restored") },
-				func() error { return mergeInto(dir+".restored", dir, savedAt, options) },
-				func() error { return os.Rename(dir, dir+".old") },
-				func() error { return os.Rename(dir+".restored", dir) },
+				func() error {
+					l, err := openFiles(dir, options)
+					requireSuccess(t, err)
+					return errors.Join(l.addBackup(dir+".restored", savedAt), l.closeFiles())
+				},
+				func() error { return addStaged(dir+".restored", dir, "", savedAt, options) },
+				func() error { return os.RemoveAll(dir + ".restored") },
 			}
 			for _, step := range steps[:stepsDone] {
 				requireSuccess(t, step())
 			}
 
-			requireSuccess(t, Restore(saved, dir, savedAt, options))
+			requireSuccess(t, Restore(saved, dir, "", savedAt, options))
 			l := open(t, dir, options)
 			requireRecords(t, "after the restore", find(t, l, 1), foundRecord{2000, "local"}, foundRecord{1000, "saved"})
 			if gaps := l.Gaps(); stepsDone == 0 {

@@ -72,7 +72,7 @@ func (f *followed) crash(synced Position) {
 }
 
 func (f *followed) readPage(maxBytes int) (hasMore bool) {
-	page, err := f.Follow(f.cursor, maxBytes, func(timeMillis int64, _ []byte) error {
+	page, err := f.Follow(f.opts.Node, f.cursor, maxBytes, func(timeMillis int64, _ []byte) error {
 		f.read = append(f.read, timeMillis)
 		return nil
 	})
@@ -101,7 +101,7 @@ func (f *followed) backUp() (restore func()) {
 	f.now = f.now.Add(time.Minute)
 	return func() {
 		f.require(os.CopyFS(f.dir+"-saved", os.DirFS(copied)))
-		f.require(Restore(f.dir+"-saved", f.dir, savedAt, f.opts))
+		f.require(Restore(f.dir+"-saved", f.dir, f.opts.Node, savedAt, f.opts))
 	}
 }
 
@@ -238,7 +238,10 @@ func TestFollowNamesAllRunsThatAShortenedLogHasLost(t *testing.T) {
 		f.open(f.opts)
 	}
 	f.require(f.Close())
-	f.require(os.Truncate(f.path(f.number, recordsSuffix), end.offset()))
+	for number := end.segment() + 1; number <= f.number; number++ {
+		f.require(os.Remove(f.path(number, recordsSuffix)))
+	}
+	f.require(os.Truncate(f.path(end.segment(), recordsSuffix), end.offset()))
 	f.open(f.opts)
 	defer f.Close()
 	f.want(kept, Gap{kept[1] - marginMillis, f.now.UnixMilli(), Damaged})

@@ -23,6 +23,7 @@ type model struct {
 
 	records   []modelRecord // on disk, oldest first
 	unflushed []modelRecord
+	positions map[string]Position // by the record's data
 }
 
 type modelRecord struct {
@@ -65,9 +66,9 @@ func (m *model) flush(t *rapid.T) {
 	if i == 0 {
 		return
 	}
-	err := m.log.Scan(t.Context(), 0, m.now.UnixMilli()+1, func(p Position, _ int64, _ []byte) bool {
+	err := m.log.Scan(t.Context(), 0, m.now.UnixMilli()+1, func(_ string, _ int64, data []byte) bool {
 		i--
-		m.unflushed[i].p = p
+		m.unflushed[i].p = m.positions[string(data)]
 		return i > 0
 	})
 	if err != nil || i > 0 {
@@ -128,16 +129,10 @@ func (m *model) scan(t *rapid.T) {
 	end := m.now.UnixMilli() + 1
 	from := rapid.Int64Range(end-4000, end).Draw(t, "from")
 	to := rapid.Int64Range(from, end).Draw(t, "to")
-	var before Position
-	if len(m.records) > 0 && rapid.Bool().Draw(t, "a later page") {
-		before = rapid.SampledFrom(m.records).Draw(t, "before").p
-	}
-	want := m.expected(func(r modelRecord) bool {
-		return from <= r.timeMillis && r.timeMillis < to && (before == 0 || r.p < before)
-	})
+	want := m.expected(func(r modelRecord) bool { return from <= r.timeMillis && r.timeMillis < to })
 	pageSize := rapid.IntRange(1, 50).Draw(t, "page")
 	wantRemaining := max(0, len(want)-pageSize)
-	err := m.log.Scan(t.Context(), from, to, before, m.compare(t, &want, pageSize))
+	err := m.log.Scan(t.Context(), from, to, m.compare(t, &want, pageSize))
 	if err != nil || len(want) != wantRemaining {
 		t.Fatalf("%d records are not found, %v", len(want)-wantRemaining, err)
 	}
@@ -145,11 +140,11 @@ func (m *model) scan(t *rapid.T) {
 
 // compare returns a callback for Find or Scan that compares each record with the next one in want.
 func (m *model) compare(t *rapid.T, want *[]modelRecord, pageSize int) func(string, int64, []byte) bool {
-	return func(p Position, timeMillis int64, data []byte) bool {
+	return func(_ string, timeMillis int64, data []byte) bool {
 		if len(*want) == 0 {
 			t.Fatalf("unexpected record %.20q", data)
 		}
-		if r := (*want)[0]; r.p != p || r.timeMillis != timeMillis || r.data != string(data) {
+		if r, p := (*want)[0], m.positions[string(data)]; r.p != p || r.timeMillis != timeMillis || r.data != string(data) {
 			t.Fatalf("got %.20q (time %d, position %d), want %.20q (time %d, position %d)", data, timeMillis, p, r.data, r.timeMillis, r.p)
 		}
 		*want = (*want)[1:]
@@ -207,8 +202,9 @@ func TestLogMatchesModel(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		m := &model{now: time.UnixMilli(1_800_000_000_000)}
+		m := &model{now: time.UnixMilli(1_800_000_000_000), positions: map[string]Position{}}
 		m.options = Options{Logger: slog.New(slog.DiscardHandler), Retention: 3 * time.Second, MaxBytes: 64 << 10, Now: func() time.Time { return m.now }}
+		m.options.OnWrite = func(p Position, _ [2]uint64, data []byte) { m.positions[string(data)] = p }
 		m.open(t, dir)
 		defer func() {
 			m.log.Close()

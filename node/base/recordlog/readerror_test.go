@@ -38,7 +38,7 @@ func TestReadErrorKeepsTheNewestSegment(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	l := &Log{dir: old.dir, opts: old.opts, queue: newQueue(defaultQueueBytes), number: 1, segmentFlags: &segmentFlags{}}
+	l := &Log{dir: old.dir, opts: old.opts, queue: newQueue(defaultQueueBytes), number: 1, byID: map[uint64]*segment{}, segmentFlags: &segmentFlags{}}
 	if err := errors.Join(l.resumeSegment(writeOnly), l.prepareFile()); err != nil {
 		t.Fatal(err)
 	}
@@ -82,11 +82,11 @@ func TestReadErrorStopsARestore(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			l, saved := closedLog(t, isSealed), t.TempDir()
 			restore := unreadable.File(t, l.path(1, recordsSuffix))
-			if err := Restore(saved, l.dir, 0, l.opts); err == nil {
+			if err := Restore(saved, l.dir, "", 0, l.opts); err == nil {
 				t.Error("the restore left out the unread records")
 			}
 			restore()
-			if err := Restore(saved, l.dir, 0, l.opts); err != nil {
+			if err := Restore(saved, l.dir, "", 0, l.opts); err != nil {
 				t.Fatal(err)
 			}
 			requireTenRecords(t, l)

@@ -10,6 +10,7 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -124,18 +125,18 @@ func TestRecordIsFoundByKeyAndTime(t *testing.T) {
 func TestScanContinuesAfterPage(t *testing.T) {
 	l := open(t, t.TempDir(), Options{MaxBytes: 1 << 20})
 	fill(t, l, 1, 500)
-	var before Position
+	before := int64(1000)
 	for want := int64(499); want > 0; {
 		last := before
-		err := l.Scan(t.Context(), 0, 1000, before, func(p Position, timeMillis int64, _ []byte) bool {
-			if timeMillis != want || before != 0 && p >= before {
-				t.Fatalf("unexpected record %d at position %d, after position %d", timeMillis, p, before)
+		err := l.Scan(t.Context(), 0, before, func(_ string, timeMillis int64, _ []byte) bool {
+			if timeMillis != want {
+				t.Fatalf("got record %d, want %d", timeMillis, want)
 			}
-			want, before = want-1, p
+			want, before = want-1, timeMillis
 			return want%7 != 0
 		})
 		if err != nil || before == last {
-			t.Fatalf("Scan made no progress: error %v, position %d", err, before)
+			t.Fatalf("Scan made no progress: error %v, time %d", err, before)
 		}
 	}
 }
@@ -211,23 +212,20 @@ func TestOldRecordsAreRemovedWithoutAppends(t *testing.T) {
 // wrong record after a restart.
 func TestPositionsIncreaseAfterAllRecordsExpire(t *testing.T) {
 	now := time.UnixMilli(1000)
-	l := open(t, t.TempDir(), Options{Retention: time.Second, Now: func() time.Time { return now }})
-	var last Position
+	var positions []Position
+	l := open(t, t.TempDir(), Options{
+		Retention: time.Second, Now: func() time.Time { return now },
+		OnWrite: func(p Position, _ [2]uint64, _ []byte) { positions = append(positions, p) },
+	})
 	for range 3 {
 		l.Append(now.UnixMilli(), [2]uint64{}, nil)
-		err := l.Scan(t.Context(), 0, now.UnixMilli()+1, func(p Position, _ int64, _ []byte) bool {
-			if p <= last {
-				t.Errorf("position %d comes after %d", p, last)
-			}
-			last = p
-			return true
-		})
-		if err != nil {
-			t.Fatal(err)
-		}
+		requireSuccess(t, l.Flush())
 		now = now.Add(time.Minute)
 		l.maintain()
 		l = reopen(t, l)
+	}
+	if len(positions) != 3 || positions[0] >= positions[1] || positions[1] >= positions[2] {
+		t.Errorf("got the positions %x, want three that increase", positions)
 	}
 }
 
@@ -364,13 +362,13 @@ func TestReadSurvivesRemovalOfSegment(t *testing.T) {
 	l := open(t, t.TempDir(), Options{MaxBytes: 2 << 20})
 	fill(t, l, 1, 200)
 	next := int64(199)
-	err := l.Scan(t.Context(), 0, 10_000, func(p Position, timeMillis int64, data []byte) bool {
+	err := l.Scan(t.Context(), 0, 10_000, func(_ string, timeMillis int64, data []byte) bool {
 		if timeMillis != next || string(data) != fmt.Sprintf("%01000d", timeMillis) {
 			t.Fatalf("record %d is %.20s…, and %d should be next", timeMillis, data, next)
 		}
 		if next--; next == 190 {
 			fill(t, l, 200, 4000)
-			if _, err := os.Stat(l.path(p.segment(), recordsSuffix)); !errors.Is(err, os.ErrNotExist) {
+			if _, err := os.Stat(l.path(1, recordsSuffix)); !errors.Is(err, os.ErrNotExist) {
 				t.Errorf("the segment is still there: %v", err)
 			}
 		}
@@ -382,15 +380,19 @@ func TestReadSurvivesRemovalOfSegment(t *testing.T) {
 }
 
 func TestConcurrentReadsReturnWholeRecords(t *testing.T) {
-	l := open(t, t.TempDir(), Options{MaxBytes: 256 << 10, QueueBytes: 64 << 10})
+	var positions sync.Map // by the record's second key
+	l := open(t, t.TempDir(), Options{
+		MaxBytes: 256 << 10, QueueBytes: 64 << 10,
+		OnWrite: func(p Position, keys [2]uint64, _ []byte) { positions.Store(keys[1], p) },
+	})
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
 	var appending, reading errgroup.Group
 	reading.Go(func() error { return l.Run(ctx) })
-	for range 2 {
+	for appender := range int64(2) {
 		appending.Go(func() error {
-			for n := int64(1); n < 10_000; n++ {
-				for !l.Append(n, [2]uint64{uint64(n % 100)}, []byte(recordText(n))) {
+			for n := 1 + appender; n < 20_000; n += 2 {
+				for !l.Append(n, [2]uint64{uint64(n % 100), hash(n)}, []byte(recordText(n))) {
 					runtime.Gosched()
 				}
 			}
@@ -399,7 +401,9 @@ func TestConcurrentReadsReturnWholeRecords(t *testing.T) {
 		reading.Go(func() error {
 			for key := uint64(1); ctx.Err() == nil; key = key%99 + 1 {
 				var last Position
-				verifyRecord := func(p Position, timeMillis int64, data []byte) bool {
+				verifyRecord := func(_ string, timeMillis int64, data []byte) bool {
+					written, _ := positions.Load(hash(timeMillis))
+					p := written.(Position)
 					if string(data) != recordText(timeMillis) || last != 0 && p >= last {
 						t.Errorf("record %d at %d, after %d, is %.20q…", timeMillis, p, last, data)
 					}
@@ -410,7 +414,7 @@ func TestConcurrentReadsReturnWholeRecords(t *testing.T) {
 					return err
 				}
 				last = 0
-				if err := l.Scan(t.Context(), 0, 10_000, 0, verifyRecord); err != nil {
+				if err := l.Scan(t.Context(), 0, 20_000, verifyRecord); err != nil {
 					return err
 				}
 			}

@@ -1,6 +1,7 @@
 package recordlog
 
 import (
+	"math"
 	"math/rand/v2"
 	"slices"
 	"testing"
@@ -36,9 +37,12 @@ func TestPositionsOfASecondKeyAreThoseOfItsRecords(t *testing.T) {
 			l.maintain()
 		}
 		for n := range keys + 20 {
-			found, err := l.AppendPositions(t.Context(), nil, keyOf(n), 0)
+			found, err := l.AppendPositions(t.Context(), nil, keyOf(n), 0, math.MaxInt)
 			if slices.Sort(found); err != nil || !slices.Equal(found, written[keyOf(n)]) {
 				t.Fatalf("round %d, key %d: got %v (%v), want %v", round, n, found, err, written[keyOf(n)])
+			}
+			if few, err := l.AppendPositions(t.Context(), nil, keyOf(n), 0, 2); err != nil || len(few) != min(2, len(found)) {
+				t.Fatalf("round %d, key %d: got %v (%v), want at most two of %v", round, n, few, err, found)
 			}
 		}
 	}
