@@ -1,10 +1,13 @@
 package recordlog
 
 import (
+	"errors"
 	"flag"
 	"fmt"
 	"sync/atomic"
 	"testing"
+
+	"google.golang.org/protobuf/proto"
 )
 
 var benchBytes = flag.Int64("recordlog.bytes", 256<<20, "size of the log in the read benchmarks")
@@ -101,6 +104,34 @@ func BenchmarkScan(b *testing.B) {
 			b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N*maxRecords), "ns/record")
 		})
 	}
+}
+
+// BenchmarkCatchUp measures how fast an empty log copies, indexes and syncs another. The messages are encoded, but not sent.
+func BenchmarkCatchUp(b *testing.B) {
+	from, records := filledLog(b)
+	moreKeys := func(keys []uint64, _ []byte) []uint64 { // about as many as a check has
+		key := keys[len(keys)-2]
+		return append(keys, key*3, key*5, key*7, key*11, key*13, key*17)
+	}
+	for b.Loop() {
+		l := open(b, b.TempDir(), Options{Node: "standby", MoreKeys: moreKeys})
+		source := l.NewSource()
+		for backlog := (Backlog{Bytes: 1}); backlog.Bytes+backlog.OldBytes > 0; {
+			resp, serveErr := from.Serve(source.Request())
+			encoded, encodeErr := proto.Marshal(resp)
+			err := errors.Join(serveErr, encodeErr, proto.Unmarshal(encoded, resp))
+			if err == nil {
+				backlog, err = source.Apply(resp)
+			}
+			if err != nil {
+				b.Fatal(err)
+			}
+		}
+		if err := l.Sync(); err != nil || l.Stats().Records != records {
+			b.Fatalf("copied %d of %d records, error %v", l.Stats().Records, records, err)
+		}
+	}
+	b.ReportMetric(float64(records)*float64(b.N)/b.Elapsed().Seconds(), "records/s")
 }
 
 // filledLog returns a log with the records 1 to n. The time of each record is its number.

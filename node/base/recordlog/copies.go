@@ -229,16 +229,20 @@ func (l *Log) receivedBytes(id uint64) int64 {
 }
 
 // receive adds a part to a segment. That may be one of the log's own, which has lost its end in a power failure.
-// A part that is repeated, or comes too early, changes nothing.
+// A part changes nothing if it is repeated, comes too early, or is old history that no longer fits.
 func (l *Log) receive(info *apiv1.LogSegment, offset int64, data []byte) error {
 	l.writeMu.Lock()
 	defer l.writeMu.Unlock()
-	if err := l.makeRoom(int64(len(data))); err != nil {
-		return err
-	}
 	received := l.receivedBytes(info.Id)
-	if offset > received || offset+int64(len(data)) <= received {
+	if offset < 0 || offset > received || offset+int64(len(data)) <= received {
 		return nil
+	}
+	data = data[received-offset:]
+	if l.isOldHistory(info) && withIndexBytes(int64(len(data))) > l.roomForOld(info.NewestMs) {
+		return nil
+	}
+	if err := l.makeRoom(int64(len(data))); err != nil || l.receivedBytes(info.Id) != received {
+		return err // nil if this segment itself was displaced
 	}
 	s := segment{id: info.Id, origin: info.Origin, number: info.Number, isCopy: true}
 	if old := l.byID[s.id]; old != nil {
@@ -246,7 +250,7 @@ func (l *Log) receive(info *apiv1.LogSegment, offset int64, data []byte) error {
 	} else if err := l.noteOrigin(s.origin); err != nil {
 		return err
 	}
-	if err := l.extend(&s, received, data[received-offset:]); err != nil {
+	if err := l.extend(&s, received, data); err != nil {
 		return err
 	}
 	fault.Point("recordlog: copy written, not searchable") // the next start indexes it
@@ -317,6 +321,7 @@ func (l *Log) sealCopy(s segment) {
 func (l *Log) sealIdleCopies() {
 	for id, g := range l.growing {
 		if s := l.byID[id]; s != nil && l.opts.Now().Sub(g.grewAt).Abs() > idleCopyAge {
+			g.received = g.end // a follower would skip an incomplete record as damaged
 			l.sealCopy(*s)
 		}
 	}

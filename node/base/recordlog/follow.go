@@ -76,7 +76,7 @@ func (f *follower) followOwn(earlier []*segment, isAwaited bool) error {
 		}
 	}
 	f.HasMore = c.Next < f.synced.end
-	if !f.HasMore {
+	if c.Next == f.synced.end { // a cursor from a copy may be further
 		f.advanceTime(f.synced.at)
 	}
 	return nil
@@ -146,12 +146,15 @@ func (f *follower) placeIn(lane []*segment) []*segment {
 	for i := len(lane) - 1; i >= max(0, first-1); i-- {
 		s := lane[i]
 		if c.Next == newPosition(s.number+1, segmentHeaderBytes) && s.oldest <= c.Time {
-			c.Next = newPosition(s.number, s.size)
+			c.Next = newPosition(s.number, math.MaxUint32) // the copy may still grow
 		}
 		if c.Next.segment() == s.number && s.oldest <= c.Time {
 			c.Run = s.id
 			return lane[i:]
 		}
+	}
+	if last := len(lane) - 1; last >= 0 && lane[last].number < c.Next.segment() && lane[last].newest <= c.Time {
+		return nil // the copies have not reached the cursor yet
 	}
 	if since := f.log.CompleteSince(); c.Run != 0 && since > c.Time {
 		f.addGap(Gap{c.Time, since, Deleted})

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"io/fs"
-	"math"
 	"os"
 	"slices"
 
@@ -84,10 +83,16 @@ func (l *Log) readPart(s *segment, want *apiv1.SegmentPart, maxBytes int) (*apiv
 // [Source.Request] to the other log's [Log.Serve], and pass the response to [Source.Apply]. Messages may be lost,
 // late or repeated. It is not safe for concurrent use.
 type Source struct {
-	log          *Log
-	run, version uint64
-	offered      map[uint64]*apiv1.LogSegment // those that the log may lack
-	wanted       []*apiv1.LogSegment          // the most urgent first
+	log    *Log
+	run    uint64              // of the last response
+	offers map[uint64]offer    // by run, because a late response may list only the changes in an earlier one
+	wanted []*apiv1.LogSegment // the most urgent first
+}
+
+// offer lists the segments that a source has at a version, and the log may lack.
+type offer struct {
+	version  uint64
+	segments map[uint64]*apiv1.LogSegment
 }
 
 // Backlog is what a log is known to lack of a source's records.
@@ -104,7 +109,7 @@ type Backlog struct {
 }
 
 // NewSource returns a Source, which the caller must close.
-func (l *Log) NewSource() *Source { return &Source{log: l, offered: map[uint64]*apiv1.LogSegment{}} }
+func (l *Log) NewSource() *Source { return &Source{log: l, offers: map[uint64]offer{}} }
 
 // Close makes the log forget what it lacks of the source.
 func (s *Source) Close() {
@@ -117,7 +122,7 @@ func (s *Source) Close() {
 func (s *Source) Request() *apiv1.LogRequest {
 	s.log.writeMu.Lock()
 	defer s.log.writeMu.Unlock()
-	req := &apiv1.LogRequest{Run: s.run, Version: s.version}
+	req := &apiv1.LogRequest{Run: s.run, Version: s.offers[s.run].version}
 	for _, info := range s.wanted[:min(len(s.wanted), maxWanted)] {
 		req.Wanted = append(req.Wanted, &apiv1.SegmentPart{Id: info.Id, Offset: s.log.receivedBytes(info.Id)})
 	}
@@ -126,24 +131,26 @@ func (s *Source) Request() *apiv1.LogRequest {
 
 // Apply stores the parts of a response.
 func (s *Source) Apply(resp *apiv1.LogResponse) (Backlog, error) {
-	if resp.Run != s.run {
-		clear(s.offered)
+	s.run = resp.Run
+	offered := s.offers[s.run].segments
+	if offered == nil {
+		offered = map[uint64]*apiv1.LogSegment{}
 	}
-	if resp.Run != s.run || resp.Version >= s.version {
-		s.run, s.version = resp.Run, resp.Version
+	if resp.Version >= s.offers[s.run].version {
+		s.offers[s.run] = offer{resp.Version, offered}
 		for _, info := range resp.Segments {
-			s.offered[info.Id] = info
+			offered[info.Id] = info
 		}
 	}
 	var err error
 	for _, part := range resp.Parts {
 		if part.Gone {
-			delete(s.offered, part.Id)
-		} else if info := s.offered[part.Id]; info != nil && len(part.Data) > 0 && err == nil {
+			delete(offered, part.Id)
+		} else if info := offered[part.Id]; info != nil && len(part.Data) > 0 && err == nil {
 			err = s.log.receive(info, part.Offset, part.Data)
 		}
 	}
-	backlog := s.plan(resp)
+	backlog := s.plan(offered, resp.RemovedUntilMs)
 	s.log.mu.Lock()
 	defer s.log.mu.Unlock()
 	s.log.backlogs[s] = backlog
@@ -151,26 +158,26 @@ func (s *Source) Apply(resp *apiv1.LogResponse) (Backlog, error) {
 }
 
 // plan chooses the segments to fetch.
-func (s *Source) plan(resp *apiv1.LogResponse) Backlog {
+func (s *Source) plan(offered map[uint64]*apiv1.LogSegment, removedUntil int64) Backlog {
 	l := s.log
 	l.writeMu.Lock()
 	defer l.writeMu.Unlock()
 	var b Backlog
 	unwantedUntil := max(l.removalCutoff(), l.removedUntil)
-	if until := resp.RemovedUntilMs; until > unwantedUntil && !l.hasSegmentEndingAt(until) {
-		b.lacksUntil = until
+	if removedUntil > unwantedUntil && !l.hasSegmentEndingAt(removedUntil) {
+		b.lacksUntil = removedUntil
 	}
 	var old []*apiv1.LogSegment
 	s.wanted = s.wanted[:0]
-	for id, info := range s.offered {
+	for id, info := range offered {
 		missing := s.missingBytes(info)
 		if l.growing[id] != nil && l.byID[id] != nil && info.Sealed && l.growing[id].received == info.Size {
 			l.sealCopy(*l.byID[id])
 		}
 		switch {
 		case missing == 0 && !info.Open || info.NewestMs <= unwantedUntil:
-			delete(s.offered, id)
-		case info.NewestMs < l.history.CopyingSince && !info.Open:
+			delete(offered, id)
+		case l.isOldHistory(info):
 			old = append(old, info)
 		default:
 			s.wanted, b.Bytes = append(s.wanted, info), b.Bytes+missing
@@ -195,7 +202,7 @@ func (s *Source) planOld(old []*apiv1.LogSegment, b *Backlog) {
 	room := s.log.roomForOld(newest)
 	for _, info := range slices.Backward(old) {
 		missing := s.missingBytes(info)
-		onDisk := missing + missing/indexDivisor
+		onDisk := withIndexBytes(missing)
 		if b.NeededBytes > 0 || onDisk > room {
 			b.NeededBytes += onDisk
 			continue
@@ -206,8 +213,12 @@ func (s *Source) planOld(old []*apiv1.LogSegment, b *Backlog) {
 	}
 }
 
-// indexDivisor is a segment's size, divided by the largest that its index usually has.
-const indexDivisor = 2
+func (l *Log) isOldHistory(info *apiv1.LogSegment) bool {
+	return info.NewestMs < l.history.CopyingSince && !info.Open
+}
+
+// withIndexBytes adds the largest size that the index of so many bytes of records usually has.
+func withIndexBytes(n int64) int64 { return n + n/2 }
 
 func (s *Source) missingBytes(info *apiv1.LogSegment) int64 {
 	return max(0, info.Size-s.log.receivedBytes(info.Id))
@@ -232,7 +243,7 @@ func (l *Log) hasSegmentEndingAt(newest int64) bool {
 func (l *Log) roomForOld(newest int64) int64 {
 	limit := l.maxBytes()
 	if limit == 0 {
-		return math.MaxInt64
+		return l.spareBytes()
 	}
 	if l.opts.MaxBytesWithLoan > limit && l.donorLendsFor(newest) {
 		limit = l.opts.MaxBytesWithLoan
