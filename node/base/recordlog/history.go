@@ -69,6 +69,8 @@ type history struct {
 	RemovedUntil int64 `json:"removed_until,omitempty"`
 	// CopyingSince is when the log began to copy. Earlier records of other logs are old history; see [Backlog].
 	CopyingSince int64 `json:"copying_since,omitempty"`
+	// Debt is Log.debt after a clean Close, and otherwise zero.
+	Debt int64 `json:"debt,omitempty"`
 }
 
 func (h history) current() run { return h.Runs[len(h.Runs)-1] }
@@ -103,7 +105,7 @@ func loadHistory(dir string) (history, error) {
 func (l *Log) currentHistory() (h history, changes int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return history{l.history.Runs, l.removedEnd, l.removedUntil, l.history.CopyingSince}, l.historyChanges
+	return history{l.history.Runs, l.removedEnd, l.removedUntil, l.history.CopyingSince, 0}, l.historyChanges
 }
 
 func (h history) save(dir string) error {
@@ -207,7 +209,7 @@ func (l *Log) endRun() error {
 	ended, _ := l.currentHistory()
 	ended.Runs = slices.Clone(ended.Runs) // a reader may still use them
 	last := &ended.Runs[len(ended.Runs)-1]
-	last.End, last.EndedAt = l.end(), now
+	last.End, last.EndedAt, ended.Debt = l.end(), now, l.debt
 	return ended.save(l.dir)
 }
 

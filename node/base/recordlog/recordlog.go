@@ -204,7 +204,7 @@ func openFiles(dir string, o Options) (*Log, error) {
 	if err := l.load(); err != nil {
 		return nil, errors.Join(err, lock.Close())
 	}
-	l.debt = l.size
+	l.debt = cmp.Or(l.history.Debt, l.size)
 	l.removedUntil = l.history.RemovedUntil
 	l.removedEnd = l.history.RemovedEnd
 	for _, s := range l.byID {

@@ -6,7 +6,8 @@ import "math"
 // meanwhile as its debt, and pays the debt by removing its oldest segments. So it keeps its size, however much
 // space other files take.
 //
-// The debt is not stored. Open takes the size of the open segment for it, which is wrong by at most one segment.
+// Close stores the debt. After a crash, Open takes the size of the open segment for it, which is wrong by at most one
+// segment.
 
 const (
 	// minSegmentBytes is the size of a segment on a disk without space.
