@@ -8,6 +8,13 @@
 // skip a damaged record without losing the records around it. [Log.Follow] gives all synced records in
 // order, and says which are missing.
 //
+// # Copies
+//
+// A log also stores the records of other nodes. A [Source] fetches them from [Log.Serve], and [Restore] adds those of
+// a backup. The unit of copying is a segment, which is identified by the checksums of its first record. A copy only
+// grows, even if its origin has lost records. So each run begins a segment: [Open] seals the newest one, whose lost
+// end may still exist in a copy. Reads merge the copies with the log's own records, and the same limits apply to both.
+//
 // # Files
 //
 // A log is a directory of segments. Records are appended to the newest segment, which is sealed when it is
@@ -36,7 +43,7 @@
 // NUMBER.index is the index of a sealed segment and can be rebuilt from the segment.
 //
 //	header   8  "rnrecidx"
-//	         4  version of the format: 1
+//	         4  version of the format: 2; version 1 differs only in having fewer derived keys
 //	         8  size of the segment
 //	        12  numbers of records, entries and blocks
 //	        16  times of the oldest and of the newest record
@@ -47,4 +54,8 @@
 //	entry   12  key and record offset; sorted by key, then offset
 //
 // Keys are hashes, so a lookup can estimate which page holds a key. It reads only one or two pages.
+//
+// copies/TAG-ID-NUMBER.records is a copy, byte for byte, of the origin's NUMBER.records or of its beginning. Its index
+// is written when the copy is complete or idle. ID is the segment's id, and TAG is the first 8 bytes of the SHA-256 of
+// the origin's name, both in hexadecimal. copies/TAG.name contains that name.
 package recordlog
