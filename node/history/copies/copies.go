@@ -54,9 +54,9 @@ func (k *Keeper) Run(ctx context.Context) error {
 	var running sync.WaitGroup
 	defer running.Wait()
 	for len(k.logs) > 0 && ctx.Err() == nil {
-		followers, _ := k.current()
+		k.current()
 		k.mu.Lock()
-		for _, f := range followers {
+		for _, f := range k.followers {
 			if f.stop == nil {
 				var followCtx context.Context
 				followCtx, f.stop = context.WithCancel(ctx)
