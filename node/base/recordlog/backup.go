@@ -2,6 +2,8 @@ package recordlog
 
 import (
 	"bytes"
+	"cmp"
+	"context"
 	"errors"
 	"io"
 	"io/fs"
@@ -134,7 +136,7 @@ func (l *Log) addSaved(path string, s *segment) error {
 		return durable.WithReadAdvice(err)
 	}
 	defer file.Close()
-	s.id = readSegmentID(file, s.number)
+	s.id = cmp.Or(s.id, readSegmentID(file, s.number)) // a copy's name has it, even if its start is damaged
 	present := l.byID[s.id]
 	if s.id == l.openID {
 		present = l.openSegment()
@@ -166,7 +168,7 @@ func (l *Log) addSaved(path string, s *segment) error {
 func (l *Log) appendDiffering(saved, kept []byte, number uint32) error {
 	r := &reader{from: bytes.NewReader(saved), number: number, size: int64(len(saved)), readAhead: 1 << 20}
 	for rec, ok := r.next(segmentHeaderBytes); ok; rec, ok = r.next(rec.end) {
-		if rec.end <= int64(len(kept)) && bytes.Equal(saved[rec.start:rec.end], kept[rec.start:rec.end]) {
+		if rec.end <= int64(len(kept)) && bytes.Equal(saved[rec.start:rec.end], kept[rec.start:rec.end]) || l.contains(rec) {
 			continue
 		}
 		l.Append(rec.timeMillis, rec.keys, rec.data) // the queue is empty
@@ -175,4 +177,13 @@ func (l *Log) appendDiffering(saved, kept []byte, number uint32) error {
 		}
 	}
 	return nil
+}
+
+// contains reports whether the log has an equal record, such as one that an earlier restore has appended.
+func (l *Log) contains(rec record) (isFound bool) {
+	_ = l.Scan(context.Background(), rec.timeMillis, rec.timeMillis+1, func(_ string, _ int64, data []byte) bool {
+		isFound = bytes.Equal(data, rec.data)
+		return !isFound
+	}) // after an error, a second record is better than none
+	return isFound
 }

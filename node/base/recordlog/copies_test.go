@@ -2,13 +2,17 @@ package recordlog
 
 import (
 	"bytes"
+	"context"
 	"errors"
+	"fmt"
 	"io/fs"
 	"math"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -386,4 +390,92 @@ func FuzzSiblingMessages(f *testing.F) {
 		}
 		s.requireOnlyLogFiles()
 	})
+}
+
+func TestRestoreAddsADamagedRecordOnce(t *testing.T) {
+	in := newInstitution(t)
+	a := in.add("a", Options{})
+	all := a.write(10)
+	restore := a.backUp()
+	a.restart()
+	requireSuccess(t, a.Close(), changeByte(a.path(1, recordsSuffix), int(a.sealed[0].size)-1))
+	for range 2 {
+		restore(a)
+		a.start()
+		requireTimes(t, "after the restore", a.times(), all)
+		a.kill()
+	}
+	a.start()
+}
+
+func TestRestoreRecognizesACopyWhoseFirstRecordIsDamaged(t *testing.T) {
+	in := newInstitution(t)
+	a, b := in.add("a", Options{}), in.add("b", Options{})
+	all := a.write(10)
+	b.catchUp(a)
+	requireSuccess(t, changeByte(b.pathOf(b.copies[0][0], recordsSuffix), segmentHeaderBytes))
+	restore := b.backUp()
+	b.kill()
+	restore(b)
+	b.start()
+	requireTimes(t, "after the restore", b.times(), all[1:])
+}
+
+func TestSearchesFindWholeRecordsWhileCopiesArrive(t *testing.T) {
+	origin := open(t, t.TempDir(), Options{Node: "a", MaxBytes: 1 << 20})
+	l := open(t, t.TempDir(), Options{Node: "b", MaxBytes: 512 << 10, Now: func() time.Time { return time.UnixMilli(0) }})
+	ctx, stop := context.WithCancel(t.Context())
+	var copied atomic.Int64
+	var searching sync.WaitGroup
+	defer searching.Wait()
+	defer stop()
+	searching.Go(func() {
+		for ctx.Err() == nil {
+			last, found := copied.Load(), 0
+			count := func(_ string, at int64, data []byte) bool {
+				if found++; string(data) != fmt.Sprintf("%01000d", at) {
+					t.Errorf("record %d is %.20q", at, data)
+				}
+				return true
+			}
+			err := errors.Join(l.Find(t.Context(), uint64(last), count), l.Scan(t.Context(), last, last+1, count))
+			if isKept := last > 0 && copied.Load()-last < 100; err != nil || isKept && found != 2 {
+				t.Errorf("two searches have found record %d %d times (%v)", last, found, err)
+			}
+		}
+	})
+	source := l.NewSource()
+	for next := int64(1); next < 2000; next += 10 {
+		fill(t, origin, next, next+10)
+		for range 2 {
+			resp, err := origin.Serve(source.Request())
+			requireSuccess(t, err)
+			_, err = source.Apply(resp)
+			requireSuccess(t, err)
+		}
+		copied.Store(next + 9)
+	}
+}
+
+func TestCursorContinuesAfterTheOriginGetsItsRecordsBack(t *testing.T) {
+	in := newInstitution(t)
+	a, b := in.add("a", smallSegments), in.add("b", smallSegments)
+	r := &feedReader{origin: "a"}
+	all := a.write(100)
+	a.sync()
+	r.readAll(a)
+	all = append(all, a.write(100)...)
+	b.catchUp(a)
+	a.kill()
+	a.wipe()
+	a.start()
+	all = append(all, a.write(100)...)
+	a.catchUp(b)
+	a.NoteGivenBack(all[0])
+	a.sync()
+	r.readAll(a)
+	requireTimes(t, "following", r.read, all)
+	if lost := a.LostPeriods(); len(lost) > 0 || slices.ContainsFunc(r.gaps, func(gap Gap) bool { return gap.Cause.IsCertain() }) {
+		t.Errorf("got the lost periods %v and the gaps %v, although no record is missing", lost, r.gaps)
+	}
 }

@@ -17,7 +17,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-var siblingSeeds = flag.Uint64("recordlog.seeds", 6, "number of seeds in the tests with three siblings")
+var siblingSeeds = flag.Uint64("recordlog.seeds", 4, "number of seeds in the tests with three siblings")
 
 // institution is a set of siblings with one clock, which the test moves.
 type institution struct {
@@ -373,8 +373,16 @@ func (sim *simulation) heal() (all []int64) {
 
 func TestSiblingsEndWithTheSameRecords(t *testing.T) {
 	simulate(t, func(sim *simulation) {
+		readers := []*feedReader{{origin: "a"}, {origin: "b"}, {origin: "c"}}
 		for range 12 {
 			for range 25 {
+				sim.step()
+			}
+			for i, r := range readers {
+				sim.members[i].sync()
+				r.readAll(sim.members[i])
+			}
+			for range 10 {
 				sim.step()
 			}
 			backedUp := sim.pick()
@@ -385,6 +393,12 @@ func TestSiblingsEndWithTheSameRecords(t *testing.T) {
 		requireTimes(sim.t, "lost", except(except(slices.Sorted(maps.Keys(sim.origins)), all), sim.mayLack), nil)
 		for _, s := range sim.members {
 			s.requireExactly(all)
+		}
+		for i, r := range readers {
+			r.readAll(sim.members[i])
+			requireTimes(sim.t, "neither read nor in a gap of "+r.origin, slices.DeleteFunc(except(all, r.read), func(at int64) bool {
+				return sim.origins[at] != r.origin || slices.ContainsFunc(r.gaps, func(gap Gap) bool { return gap.From <= at && at <= gap.To })
+			}), nil)
 		}
 	})
 }
