@@ -58,8 +58,13 @@ func refuseAmbiguousRepeat(o *apiv1.PaymentOutcome, chosen *stored.Payment, cand
 func assignToDecision(o *apiv1.PaymentOutcome, d *apiv1.Decision, withSameID []*apiv1.Decision) assignment {
 	p := stored.PaymentOf(d, withSameID)
 	to := payment.Assign([]*stored.Payment{p}, stored.OutcomeOf(o))
-	to.Checks = filter(p.AllChecks(), func(c *stored.Check) bool { return c.Source == d })
+	to.Checks = checksOf(p, d)
 	return to
+}
+
+// checksOf returns the payment's checks that have one of the decisions.
+func checksOf(p *stored.Payment, decisions ...*apiv1.Decision) []*stored.Check {
+	return filter(p.AllChecks(), func(c *stored.Check) bool { return slices.Contains(decisions, c.Source) })
 }
 
 // findCandidates returns at least one payment that matches the outcome's subjects and payment time.

@@ -20,7 +20,8 @@ type outcomeBatch struct {
 	gaps        gapReader
 	added       newOutcomes
 	history     completeness
-	receivedAt  int64 // of an outcome that has waited, or zero
+	receivedAt  int64  // of an outcome that has waited, or zero
+	receivedBy  string // the node at which it has waited
 }
 
 // now returns the time at which the outcome was reported.
@@ -55,7 +56,8 @@ func (b *outcomeBatch) record(ctx context.Context, o *apiv1.PaymentOutcome) (res
 		result.IsOnlyFinding = to.Payment.First().IsOnlyFinding
 		isRepeat := to.IsStale || o.MayBeRepeat && o.AtMs == 0 && to.Payment.RepeatsDisputeStep(outcome.Parse(o.Result))
 		if !isRepeat {
-			if err := b.apply(ctx, &outcomeReport{assignment: to, reported: o, result: outcome.Parse(o.Result)}); err != nil {
+			r := &outcomeReport{assignment: to, reported: o, result: outcome.Parse(o.Result), hasWaited: b.receivedAt != 0}
+			if err := b.apply(ctx, r); err != nil {
 				return OutcomeResult{Err: err}
 			}
 		}
@@ -87,7 +89,7 @@ func (b *outcomeBatch) findPayment(ctx context.Context, o *apiv1.PaymentOutcome,
 		return nil, errInDoubt // saves the search for the reasons
 	case len(answers) == 0:
 		return nil, a.noPaymentError(ctx, b.gaps, o, from)
-	case b.receivedAt != 0 && o.AtMs == 0:
+	case b.receivedAt != 0:
 		return b.assignAsReceived(o, answers)
 	}
 	return assign(o, answers)
@@ -136,6 +138,8 @@ type outcomeReport struct {
 	result   outcome.Result
 	// isCopy marks a replayed decline that counts with a later check; see [checklog.IsCopy].
 	isCopy bool
+	// hasWaited means that the payment may have checks and outcomes from after the report.
+	hasWaited bool
 
 	added           []*stored.Check // the checks that lacked the outcome
 	oldFinding      payment.Outcome
@@ -176,10 +180,10 @@ func (r *outcomeReport) current() outcome.Result {
 func (r *outcomeReport) isCurrent() bool { return r.current() == r.result }
 
 // timeToStore places an outcome without a time after all its checks, even if another node's clock is ahead.
-// Otherwise an approval would split its payment.
+// Otherwise an approval would split its payment. An outcome that has waited stays before the retries that followed it.
 func (r *outcomeReport) timeToStore(now int64) int64 {
 	for _, c := range r.Payment.Checks {
-		if c.AtMs > now || !slices.Contains(r.Checks, c) {
+		if isAssigned := slices.Contains(r.Checks, c); isAssigned && c.AtMs > now || !isAssigned && !r.hasWaited {
 			now = max(now, c.AtMs+1)
 		}
 	}
@@ -211,5 +215,8 @@ func isSameNote(kept, reported string) bool { return kept == reported || mask.Te
 
 // stillHolds reports whether the check has the reported result, and no other check has superseded it.
 func (r *outcomeReport) stillHolds(c *stored.Check) bool {
+	if r.hasWaited && c.Source.Authorization().GetResult() == r.reported.Result {
+		return true // the result of a retry may have followed the report
+	}
 	return c.Source.HasOutcome(r.reported.Result) && (r.isCurrent() || r.current() == outcome.None || r.result == outcome.ChargedBack)
 }

@@ -121,7 +121,7 @@ func (a *Archive) findUnfinished(ctx context.Context, transactionID, institution
 		d := a.decodeWithoutFacts(&decoder, record)
 		ok, count = ok && slices.Contains(listed, p) && d.GetAtMs() >= kept, count+1
 		if ok && d.Institution == institution && d.Payment.TransactionId == transactionID {
-			found = append(found, d)
+			found, d.Node = append(found, d), a.node
 		}
 	})
 	return found, len(listed), ok && count == len(listed)

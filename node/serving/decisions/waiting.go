@@ -1,6 +1,7 @@
 package decisions
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -94,24 +95,27 @@ func (b *outcomeBatch) postpone(o *apiv1.PaymentOutcome) OutcomeResult {
 	return OutcomeResult{Decisions: 1, IsWaiting: true}
 }
 
-// assignAsReceived is [assign] for an outcome without a time that has waited. It gets the time of its arrival if
-// checks have followed, so that it is not taken for their result.
-func (b *outcomeBatch) assignAsReceived(o *apiv1.PaymentOutcome, answers []*apiv1.Decision) ([]assignment, error) {
-	until := func(at int64) []*apiv1.Decision {
-		return filter(answers, func(d *apiv1.Decision) bool { return d.AtMs <= at })
+// assignAsReceived is [assign] for an outcome that has waited. It chooses among the checks that preceded the report.
+// Only if none of them fits does it allow for a sibling whose clock is ahead.
+func (b *outcomeBatch) assignAsReceived(o *apiv1.PaymentOutcome, answers []*apiv1.Decision) (to []assignment, err error) {
+	err = newNotFoundError(noDecisionText(o))
+	for _, lead := range []int64{0, maxCheckLead} {
+		earlier := filter(answers, func(d *apiv1.Decision) bool {
+			return d.AtMs <= b.receivedAt || d.AtMs <= b.receivedAt+lead && d.Node != b.receivedBy
+		})
+		if len(earlier) > 0 {
+			to, err = assign(o, earlier)
+		}
+		if err == nil && !suggestsOtherAttempt(o, to[0].Payment) {
+			break
+		}
 	}
-	if len(until(b.receivedAt+maxCheckLead)) == 0 {
-		return nil, newNotFoundError(noDecisionText(o))
+	if err == nil && outcome.Parse(o.Result) == outcome.Declined { // it must not free the amount of a later retry
+		declined := stored.Decisions(to[0].Checks)
+		to[0].Payment = stored.PaymentOf(declined[0], answers)
+		to[0].Checks = checksOf(to[0].Payment, declined...)
 	}
-	earlier := until(b.receivedAt)
-	if len(earlier) == 0 || len(earlier) == len(answers) {
-		return assign(o, answers)
-	}
-	if to, err := assign(o, earlier); err != nil || to[0].IsStale {
-		return to, err
-	}
-	o.AtMs = b.receivedAt
-	return assign(o, answers)
+	return to, err
 }
 
 // Waiting is the caller's part in [Archive.ApplyWaiting].
@@ -131,7 +135,7 @@ func (a *Archive) ApplyWaiting(ctx context.Context, w Waiting) (err error) {
 	if !isDue {
 		return nil
 	}
-	run := &waitingRun{Waiting: w, archive: a, isApplied: map[uint64]bool{}}
+	run := &waitingRun{Waiting: w, archive: a, isApplied: map[uint64]bool{}, leftSince: map[string]int64{}}
 	if err = errors.Join(run.applyFrom(ctx, from), run.markApplied()); err != nil {
 		a.logs.news.addWaiting(from, nil)
 	}
@@ -144,6 +148,9 @@ type waitingRun struct {
 	archive   *Archive
 	isApplied map[uint64]bool
 	unmarked  []byte // ids
+	// leftSince holds the time of an order's first outcome that is left to a sibling. The order's later outcomes wait
+	// for it, because they may repeat or correct it. The log lists the siblings' segments before its own.
+	leftSince map[string]int64
 }
 
 func (w *waitingRun) applyFrom(ctx context.Context, from int64) error {
@@ -174,11 +181,16 @@ func (w *waitingRun) apply(ctx context.Context, s recordlog.Segment, at int64, r
 	if o == nil || w.isApplied[id] {
 		return nil
 	}
-	if at >= w.CompleteUntil || w.IsLeftTo(s.Origin()) {
+	order, isLeft := cmp.Or(o.TransactionId, o.DecisionId), w.IsLeftTo(s.Origin())
+	leftSince := min(at, cmp.Or(w.leftSince[order], at))
+	if isLeft {
+		w.leftSince[order] = leftSince
+	}
+	if at >= w.CompleteUntil || isLeft || leftSince < at {
 		a.logs.news.addWaiting(at, o)
 		return nil
 	}
-	batch := &outcomeBatch{archive: a, institution: institution, gaps: gapReader{}, receivedAt: at}
+	batch := &outcomeBatch{archive: a, institution: institution, gaps: gapReader{}, receivedAt: at, receivedBy: s.Origin()}
 	err := batch.record(ctx, o).Err
 	a.reportNewOutcomes(ctx, &batch.added)
 	if err != nil && ctx.Err() == nil && !errors.Is(err, errNotStored) {
