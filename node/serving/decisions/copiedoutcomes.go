@@ -23,13 +23,14 @@ type outcomeNews struct {
 
 	mu           sync.Mutex
 	copied       []copiedOutcome
-	waitingSince int64 // no earlier outcome is waiting
+	waitingSince int64 // no earlier outcome is waiting; zero until the log was read
 	hasFinding   bool  // one of the waiting outcomes is a finding
 }
 
 type copiedOutcome struct {
 	*apiv1.PaymentOutcome
 	institution string
+	isCopy      bool // see [checklog.IsCopy]
 }
 
 // addWaiting notes the outcomes from a time on. o is the first of them, or nil.
@@ -48,11 +49,12 @@ func (a *Archive) MayLackFindings(f *Filter) bool {
 	return n.hasFinding && f.storedResult().IsFinding()
 }
 
-// takeWaitingBefore returns waitingSince if it precedes a time. The caller then adds the outcomes that go on waiting.
+// takeWaitingBefore returns waitingSince if it precedes a time, or is zero. The caller then adds the outcomes that go
+// on waiting.
 func (n *outcomeNews) takeWaitingBefore(until int64) (since int64, isDue bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if since, isDue = n.waitingSince, n.waitingSince < until; isDue {
+	if since, isDue = n.waitingSince, n.waitingSince < max(1, until); isDue {
 		n.waitingSince, n.hasFinding = math.MaxInt64, false
 	}
 	return since, isDue
@@ -72,7 +74,7 @@ func (l *Logs) noteCopiedOutcome(origin string, at int64, record []byte) {
 	if id, err := ParseID(o.DecisionId); err == nil && origin != n.node && id.Node() == l.nodeID && id.Time() >= n.ownSince {
 		n.mu.Lock()
 		defer n.mu.Unlock()
-		n.copied = append(n.copied, copiedOutcome{o, institution})
+		n.copied = append(n.copied, copiedOutcome{o, institution, checklog.IsCopy(record)})
 	}
 }
 
@@ -96,6 +98,9 @@ func (a *Archive) countCopied(ctx context.Context, o copiedOutcome) error {
 	if named == nil || named.LookUp || isRefund(named) {
 		return err
 	}
+	if stored.TransactionID(named) == "" && !apiv1.IsAuthorizationResult(o.Result) {
+		return nil // without that id, the counters cannot tell that the sibling has sent the same correction
+	}
 	unlock := a.orderLocks.lock(cmp.Or(stored.TransactionID(named), named.Id))
 	defer unlock()
 	if err := a.addOutcomes(ctx, named); err != nil {
@@ -115,8 +120,7 @@ func (a *Archive) countCopied(ctx context.Context, o copiedOutcome) error {
 		return nil // it repeats an earlier record
 	}
 	p := stored.PaymentOf(named, answers)
-	checks := filter(p.AllChecks(), func(c *stored.Check) bool { return slices.Contains(holders, c.Source) })
-	a.countStored(&outcomeReport{assignment: assignment{Payment: p, Checks: checks}, reported: o.PaymentOutcome})
+	a.countStored(&outcomeReport{assignment: assignment{Payment: p, Checks: checksOf(p, holders...)}, reported: o.PaymentOutcome, isCopy: o.isCopy})
 	return nil
 }
 

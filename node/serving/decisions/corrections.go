@@ -58,14 +58,14 @@ func (a *Archive) reportDecline(r *outcomeReport) {
 		return
 	}
 	// Several late declines can reach the same check. There cannot be more of them than checks.
-	earlier := countDeclines(last.Source)
+	earlier := countDeclines(last.Source.Outcomes)
 	if earlier < len(r.Payment.Checks) {
 		a.OnReport(last.Source, check.Report{Setback: rules.Decline, ID: fmt.Sprint(last.Source.Id, "/", earlier)})
 	}
 }
 
-func countDeclines(d *apiv1.Decision) int {
-	return len(filter(d.Outcomes, func(o *apiv1.PaymentOutcome) bool { return outcome.Parse(o.Result) == outcome.Declined }))
+func countDeclines(outcomes []*apiv1.PaymentOutcome) int {
+	return len(filter(outcomes, func(o *apiv1.PaymentOutcome) bool { return outcome.Parse(o.Result) == outcome.Declined }))
 }
 
 func (a *Archive) reportFinding(r *outcomeReport) {

@@ -13,6 +13,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/node/base/recordlog"
+	"github.com/risknet/risknet/risk/outcome"
 	"github.com/risknet/risknet/risk/payment"
 )
 
@@ -78,15 +79,23 @@ func (r outcomeRecord) equals(other outcomeRecord) bool {
 // repeats reports whether another node has stored the same report among the earlier records. That happens if a caller
 // fails over before the first record is copied. Each node has stamped a report without a time with its own.
 func (r outcomeRecord) repeats(earlier []outcomeRecord) bool {
-	isStamped := func(r outcomeRecord) bool { return r.outcome.AtMs >= r.at }
-	for i, other := range earlier {
+	mayBeResent := r.outcome.AtMs >= r.at // it has no time of its own
+	for _, other := range slices.Backward(earlier) {
 		isAlike := other.origin != r.origin && other.outcome.Result == r.outcome.Result && other.outcome.Note == r.outcome.Note
-		hasNoTime := i == len(earlier)-1 && isStamped(r) && isStamped(other)
-		if r.equals(other) || isAlike && (hasNoTime || hasSameTime(other.outcome, r.outcome)) {
+		if r.equals(other) || isAlike && (mayBeResent || hasSameTime(other.outcome, r.outcome)) {
 			return true
 		}
+		mayBeResent = mayBeResent && !areOpposed(outcome.Parse(other.outcome.Result), outcome.Parse(r.outcome.Result))
 	}
 	return false
+}
+
+// areOpposed reports whether one result takes back the other.
+func areOpposed(a, b outcome.Result) bool {
+	if a.IsAuthorization() || b.IsAuthorization() {
+		return a.IsAuthorization() && b.IsAuthorization() && a != b
+	}
+	return a.IsFraud() != b.IsFraud()
 }
 
 func (r *decisionRecords) outcomes() (outcomes []*apiv1.PaymentOutcome) {

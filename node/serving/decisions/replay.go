@@ -170,7 +170,12 @@ func (r *Replay) addOutcome(o *apiv1.PaymentOutcome, institution string, fetch f
 	if order != nil {
 		r.applyWaiting(order)
 	}
-	if order.indexOf(o.DecisionId) < 0 {
+	if i := order.indexOf(o.DecisionId); i >= 0 && result == outcome.Declined {
+		// Two nodes may have stored one decline with different times. A fetched decision has it once.
+		if known := countDeclines(order.checks[i].outcomes); known > 0 && known == countDeclines(fetch(o.DecisionId, institution).GetOutcomes()) {
+			return
+		}
+	} else if i < 0 {
 		c, ok := checkBefore(o, fetch(o.DecisionId, institution))
 		if !ok {
 			return
