@@ -3,7 +3,6 @@ package decisions
 import (
 	"cmp"
 	"context"
-	"math"
 	"slices"
 
 	"github.com/risknet/risknet/api/stored"
@@ -44,7 +43,7 @@ func (a *Archive) findOtherAnswers(ctx context.Context, o *apiv1.PaymentOutcome,
 		return nil
 	}
 	from := checklog.FirstSearchFrom(o, min(d.AtMs, cmp.Or(d.Payment.GetTimeMs(), d.AtMs)))
-	answers, err := a.findWithOutcomes(ctx, soughtOrder{transactionID, d.Institution, d.Subjects}, from)
+	answers, err := a.findWithOutcomes(ctx, soughtOrder{transactionID: transactionID, institution: d.Institution, subjects: d.Subjects}, from)
 	if err != nil {
 		return nil
 	}
@@ -60,6 +59,11 @@ func (a *Archive) FindOrder(ctx context.Context, transactionID, institution stri
 type soughtOrder struct {
 	transactionID, institution string
 	subjects                   []*apiv1.Subject
+	mayLag                     bool // the batch searches again if the payee has no answer
+}
+
+func (b *outcomeBatch) orderOf(o *apiv1.PaymentOutcome) soughtOrder {
+	return soughtOrder{o.TransactionId, b.institution, o.Subjects, b.history == mayLag}
 }
 
 // findWithOutcomes is like findWithRefunds, but returns only the answers, with their outcomes.
@@ -100,16 +104,12 @@ func (a *Archive) findWithRefunds(ctx context.Context, sought soughtOrder, from 
 	if listed > maxUnfinishedChecks {
 		payees = payeeTokens(sought.subjects)
 	}
-	return a.searchTransaction(ctx, sought, payees, from, math.MaxInt64)
+	return a.searchTransaction(ctx, sought, payees, from)
 }
 
-// searchTransaction is like findWithRefunds, but always reads the logs, and leaves out the answers from to on. It first
-// tries the payees, if there are any.
-func (a *Archive) searchTransaction(ctx context.Context, sought soughtOrder, payees []risk.Token, from, to int64) (answers, refunds []*apiv1.Decision, err error) {
-	if from = max(from, a.now()-maxPaymentAgeMillis); from >= to {
-		return nil, nil, nil
-	}
-	f, err := ParseFilter(&apiv1.ListDecisionsRequest{TransactionId: sought.transactionID, FromMs: from, ToMs: to, WithRefunds: true}, sought.institution)
+// searchTransaction is like findWithRefunds, but always reads the logs. It first tries the payees, if there are any.
+func (a *Archive) searchTransaction(ctx context.Context, sought soughtOrder, payees []risk.Token, from int64) (answers, refunds []*apiv1.Decision, err error) {
+	f, err := ParseFilter(&apiv1.ListDecisionsRequest{TransactionId: sought.transactionID, FromMs: from, WithRefunds: true}, sought.institution)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -118,9 +118,12 @@ func (a *Archive) searchTransaction(ctx context.Context, sought soughtOrder, pay
 	if len(payees) > 0 {
 		isComplete, err = s.findAtPayees(ctx, payees)
 	}
-	if err == nil && !isComplete {
-		s.found = nil
-		isComplete, err = s.findByTransactionID(ctx)
+	// A check may name its payee in another way. Only a search of all answers finds it, if they are not too many.
+	if err == nil && !(isComplete && (sought.mayLag || hasPayee(s.found, payees))) {
+		all, hasAll := &search{Filter: f, archive: a, logs: s.logs, skipsFacts: true}, false
+		if hasAll, err = all.findByTransactionID(ctx); hasAll {
+			s, isComplete = all, true
+		}
 	}
 	if err == nil && !isComplete {
 		err = problem.Errorf("transaction_id: at least %d decisions have the transaction id %q, so it does not identify a payment; specify the decision_id instead", maxRecordsPerKey, sought.transactionID)

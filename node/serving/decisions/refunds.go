@@ -23,8 +23,7 @@ func (b *outcomeBatch) findDeclinedRefund(ctx context.Context, o *apiv1.PaymentO
 	if outcome.Parse(o.Result) != outcome.Declined || o.TransactionId == "" {
 		return nil
 	}
-	sought := soughtOrder{o.TransactionId, b.institution, o.Subjects}
-	answers, refunds, _ := b.archive.findWithRefunds(ctx, sought, checklog.FirstSearchFrom(o, b.now())) // findPayment reports the error
+	answers, refunds, _ := b.archive.findWithRefunds(ctx, b.orderOf(o), checklog.FirstSearchFrom(o, b.now())) // findPayment reports the error
 	if len(refunds) == 0 {
 		return nil
 	}

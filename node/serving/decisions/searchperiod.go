@@ -15,18 +15,15 @@ import (
 
 // findAnswersFor returns the answers with the transaction id of o, and the time from which it has searched.
 func (b *outcomeBatch) findAnswersFor(ctx context.Context, o *apiv1.PaymentOutcome) (answers []*apiv1.Decision, from int64, err error) {
-	a, sought := b.archive, soughtOrder{o.TransactionId, b.institution, o.Subjects}
+	a, sought := b.archive, b.orderOf(o)
 	from = checklog.FirstSearchFrom(o, b.now())
 	answers, _, err = a.findWithRefunds(ctx, sought, from)
 	if err == nil && from > 0 && !hasWholePayment(o, answers, from) {
 		if b.history == mayLag {
 			return nil, from, errInDoubt
 		}
-		var older []*apiv1.Decision
-		searchedFrom := from
 		from = a.secondSearchFrom(from)
-		older, _, err = a.searchTransaction(ctx, sought, nil, from, searchedFrom)
-		answers = append(answers, older...)
+		answers, _, err = a.findWithRefunds(ctx, sought, from)
 	}
 	if err != nil {
 		return nil, from, err

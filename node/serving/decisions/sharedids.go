@@ -63,13 +63,14 @@ func payeeTokens(subjects []*apiv1.Subject) (tokens []risk.Token) {
 	return tokens
 }
 
-// findAtPayees is like findByTransactionID, but leaves out most answers at other payees. It returns false if it has
-// found none at one of these, because a check may name its payee in another way.
-func (s *search) findAtPayees(ctx context.Context, payees []risk.Token) (isFound bool, err error) {
+// findAtPayees is like findByTransactionID, but leaves out most answers at other payees.
+func (s *search) findAtPayees(ctx context.Context, payees []risk.Token) (isComplete bool, err error) {
 	key, logs := TransactionKey(s.transactionID), s.archive.logs
 	since := min(max(s.from, logs.Allowed.KeysSince(), logs.Advised.KeysSince()), s.to)
-	if isComplete, err := s.findByKey(ctx, key, s.from, since); err != nil || !isComplete {
-		return false, err
+	if s.from < since { // even an empty period would read all records with the key from the file around it
+		if isComplete, err := s.findByKey(ctx, key, s.from, since); err != nil || !isComplete {
+			return false, err
+		}
 	}
 	for _, token := range append(payees, risk.Token{}) {
 		if isComplete, err := s.findByKey(ctx, payeeKey(key, token), since, s.to); err != nil || !isComplete {
@@ -82,6 +83,11 @@ func (s *search) findAtPayees(ctx context.Context, payees []risk.Token) (isFound
 	err = s.addCopies(ctx, key, s.from, logs.Findings.KeysSince())
 	s.sort()
 	s.found = slices.CompactFunc(s.found, func(a, b *apiv1.Decision) bool { return a.Id == b.Id })
+	return true, err
+}
+
+// hasPayee reports whether one of the answers names one of the payees.
+func hasPayee(answers []*apiv1.Decision, payees []risk.Token) bool {
 	isPayee := func(token risk.Token) bool { return slices.Contains(payees, token) }
-	return slices.ContainsFunc(s.found, func(d *apiv1.Decision) bool { return slices.ContainsFunc(payeeTokens(d.Subjects), isPayee) }), err
+	return slices.ContainsFunc(answers, func(d *apiv1.Decision) bool { return slices.ContainsFunc(payeeTokens(d.Subjects), isPayee) })
 }
