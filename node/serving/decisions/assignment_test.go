@@ -91,28 +91,25 @@ func TestChargedBackFraudIsFoundByBothOutcomes(t *testing.T) {
 func TestDeclineLeavesAnApprovalAloneWhileASiblingIsDown(t *testing.T) {
 	node := newTestNode(t, "n1")
 	id := node.tryCard(t, 1, 1, "approved")
-	decline := []*apiv1.PaymentOutcome{{TransactionId: "42", Result: "declined"}}
-	if _, err := node.ReportWithPeers(t.Context(), decline, "acme", PeerAnswers{IsIncomplete: true}); err != nil {
-		t.Fatal(err)
-	}
+	node.Siblings = &testSiblings{isSilent: true}
+	node.mustWait(t, &apiv1.PaymentOutcome{TransactionId: "42", Result: "declined"})
 	node.expectResults(t, id, "approved")
 }
 
 func TestFindingSeesAnApprovalInItsOwnBatch(t *testing.T) {
-	node, peer := newTestNode(t, "n1"), newTestNode(t, "n2")
-	paid := peer.tryCard(t, 1, 1, "")
-	peer.tryCard(t, 1, 2, "")
-	found, err := peer.FindPayments(t.Context(), []string{"42", "42"}, "acme")
-	if err != nil {
-		t.Fatal(err)
-	}
-	results, err := node.ReportWithPeers(t.Context(), []*apiv1.PaymentOutcome{
+	node, sibling := newTestNode(t, "n1"), newTestNode(t, "n2")
+	connect(t, node, sibling)
+	paid, other := sibling.tryCard(t, 1, 1, ""), sibling.tryCard(t, 1, 2, "")
+	node.now = sibling.now
+	results, err := node.Report(t.Context(), []*apiv1.PaymentOutcome{
 		{TransactionId: "42", Result: "approved", Subjects: []*apiv1.Subject{newSubject("payer", "card", 1)}},
 		{TransactionId: "42", Result: "charged_back"},
-	}, "acme", PeerAnswers{Answers: [][]*apiv1.Decision{found[0].Answers, found[1].Answers}})
-	if err != nil || len(results[1].PeerAnswers) != 1 || results[1].PeerAnswers[0].Id != paid {
-		t.Errorf("got %+v, %v; want the chargeback forwarded to %s", results, err, paid)
+	}, "acme")
+	if err != nil || results[1] != (OutcomeResult{Decisions: 1}) {
+		t.Errorf("got %+v, %v; want the chargeback stored with one decision", results, err)
 	}
+	node.expectResults(t, paid, "approved charged_back")
+	node.expectResults(t, other, "")
 }
 
 func TestRowOfAFileRepeatsAnApprovedPayment(t *testing.T) {

@@ -14,22 +14,22 @@ import (
 )
 
 // replayOutcomes applies a node's outcomes again, as after a crash whose last save included the checks.
-func (n *storyNode) replayOutcomes(onReport func(*apiv1.Decision, check.Report)) {
-	n.t.Helper()
+func (n *testNode) replayOutcomes(t *testing.T, onReport func(*apiv1.Decision, check.Report)) {
+	t.Helper()
 	var records [][]byte
-	err := n.logs.Outcomes.Scan(n.t.Context(), 0, math.MaxInt64, 0, func(_ string, _ int64, record []byte) bool {
+	err := n.logs.Outcomes.Scan(t.Context(), 0, math.MaxInt64, func(_ string, _ int64, record []byte) bool {
 		records = append(records, slices.Clone(record))
 		return true
 	})
 	if err != nil {
-		n.t.Fatal(err)
+		t.Fatal(err)
 	}
 	replay := NewReplay("acme", 0, &rules.NeededFacts{Today: true}, func(a *Archive) { a.OnReport = onReport })
 	for _, record := range slices.Backward(records) {
 		replay.Add(record, nil, func(id, institution string) *apiv1.Decision {
-			d, err := n.FindWithOutcomes(n.t.Context(), id, institution)
+			d, err := n.FindWithOutcomes(t.Context(), id, institution)
 			if err != nil {
-				n.t.Fatal(err)
+				t.Fatal(err)
 			}
 			return d
 		})
@@ -62,7 +62,7 @@ func TestOneDeclineCountsOnceAtSiblingsAndInAReplay(t *testing.T) {
 				live := maps.Clone(counted)
 				clear(counted)
 				for _, node := range nodes {
-					node.replayOutcomes(count)
+					node.replayOutcomes(t, count)
 				}
 				if !maps.Equal(counted, live) {
 					t.Errorf("the replays count the declines %v, want %v", counted, live)

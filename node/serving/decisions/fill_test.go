@@ -12,6 +12,7 @@ import (
 	"github.com/risknet/risknet/node/base/config"
 	"github.com/risknet/risknet/node/base/env"
 	"github.com/risknet/risknet/node/history/answers"
+	"github.com/risknet/risknet/node/history/copies"
 	"github.com/risknet/risknet/node/history/trials"
 	"github.com/risknet/risknet/node/serving/decisions"
 	"github.com/risknet/risknet/risk"
@@ -90,7 +91,8 @@ func (c *filledCounters) Count(d *apiv1.Decision) string {
 
 func (c *filledCounters) Fill(between func()) {
 	e := &env.Env{Config: &config.Config{}, Identity: identity.Identity{Institution: "acme"}, Now: c.now}
-	service := trials.NewService(e, &answers.Service{Env: e, Archive: c.archive, Recorder: c.recorder}, c.checker, nil)
+	e.Nodes = func() ([]*risk.NodeRecord, error) { return nil, nil }
+	service := trials.NewService(e, &answers.Service{Env: e, Archive: c.archive, Recorder: c.recorder, Copies: copies.New(e)}, c.checker, nil)
 	service.Counters = authorizations{}
 	history, err := service.OpenOwnHistory(c.t.Context(), 0)
 	if err != nil {
@@ -104,7 +106,7 @@ func (c *filledCounters) Fill(between func()) {
 		registry.Get(definition).SetCountingSince(started)
 		switches[i].SetCountingSince(1)
 	}
-	_, err = history.Replay(c.t.Context(), trials.Replay{
+	err = history.Replay(c.t.Context(), trials.Replay{
 		Into: refill, To: math.MaxInt64, OnRecord: func(risk.ID, int64) { between() }, OnProgress: func(uint32) error { return nil },
 	})
 	if err != nil {
@@ -121,7 +123,7 @@ func TestTheTableAndTheSearchAgree(t *testing.T) {
 	t.Parallel()
 	newCounters := func(now func() time.Time) decisions.StoryCounters { return newFilledCounters(t, now) }
 	fromTable, duringFill := map[int]int{}, 0
-	for seed := range uint64(3) {
+	for seed := range uint64(4) {
 		want := decisions.PlayStory(t, seed, 0, newCounters).Told
 		for _, tableBytes := range []int{1 << 10, 1 << 20} { // the small table is full after a few checks
 			story := decisions.PlayStory(t, seed, tableBytes, newCounters)

@@ -1,6 +1,7 @@
 package decisions
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -16,7 +17,8 @@ import (
 
 func openNode(t testing.TB, dir string, o Options) *testNode {
 	t.Helper()
-	node := &testNode{now: startTime}
+	node := &testNode{now: startTime, idPart: o.NodeID}
+	o.Node = cmp.Or(o.Node, "n1")
 	o.Keep, o.Logger = 180*24*time.Hour, slog.New(slog.DiscardHandler)
 	o.Now = func() time.Time { return time.UnixMilli(node.now) }
 	logs, err := Open(dir, o)
@@ -24,7 +26,7 @@ func openNode(t testing.TB, dir string, o Options) *testNode {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = logs.Close() })
-	node.Archive = NewArchive(logs, "n1", func() int64 { return node.now }, func(string) bool { return false })
+	node.Archive = NewArchive(logs, o.Node, func() int64 { return node.now }, func(string) bool { return false })
 	return node
 }
 
@@ -223,7 +225,8 @@ func TestFindingWhileASiblingIsDownNeedsALocalPayment(t *testing.T) {
 		{TransactionId: "T-2", Result: "confirmed_fraud"}, // the sibling may have another payment with this id
 		lateFinding("confirmed_fraud", 1, 1),
 	}
-	_, err := node.ReportWithPeers(t.Context(), findings, "acme", PeerAnswers{IsIncomplete: true})
+	node.Siblings = &testSiblings{isSilent: true}
+	_, err := node.Report(t.Context(), findings, "acme")
 	if got := joinTransactionIDs(node.withOutcome(t, "confirmed_fraud")); err != nil || got != "T-1" {
 		t.Errorf("got the frauds %q: %v", got, err)
 	}

@@ -29,7 +29,9 @@ const startTime = int64(1_790_000_000_000)
 func newTestNode(t testing.TB, name string) *testNode {
 	t.Helper()
 	node := &testNode{now: startTime, idPart: NodeIDPrefix([]byte(name + "----"))}
-	logs, err := Open(t.TempDir(), Options{Keep: 180 * 24 * time.Hour, Bytes: 1 << 30, Now: func() time.Time { return time.UnixMilli(node.now) }})
+	logs, err := Open(t.TempDir(), Options{
+		Node: name, NodeID: node.idPart, Keep: 180 * 24 * time.Hour, Bytes: 1 << 30, Now: func() time.Time { return time.UnixMilli(node.now) },
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -194,12 +196,12 @@ func TestPagingReturnsEachDecisionOnce(t *testing.T) {
 			if calls > 2_000 {
 				r.Fatal("paging does not terminate")
 			}
-			var pages []*apiv1.ListDecisionsResponse
 			for _, n := range nodes {
 				n.now = answeredAt
-				pages = append(pages, n.list(t, req))
 			}
-			page := MergePages(pages, Limit(req))
+			reader := nodes[calls%len(nodes)] // a cursor is valid at every node
+			reader.copyFrom(t, nodes...)
+			page := reader.list(t, req)
 			for _, d := range page.Decisions {
 				got = append(got, d.Id)
 			}

@@ -56,7 +56,6 @@ func TestSearchSaysFromWhenItHasTheKeys(t *testing.T) {
 		"a kind that was not asked": {&apiv1.Subject{Kind: "card", Tokens: merchant(4).Tokens}, 0, 0, 0},
 	} {
 		page := node.list(t, &apiv1.ListDecisionsRequest{Subject: c.subject, FromMs: c.from})
-		page = MergePages([]*apiv1.ListDecisionsResponse{page, {}}, MaxPageSize)
 		if len(page.Decisions) != c.found || page.SearchedFromMs != c.searchedFrom {
 			t.Errorf("%s: got %d answers from %d on, want %d from %d on", name, len(page.Decisions), page.SearchedFromMs, c.found, c.searchedFrom)
 		}

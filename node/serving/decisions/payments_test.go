@@ -103,35 +103,26 @@ func TestPlaceholderTransactionIDIsRefused(t *testing.T) {
 // Two nodes checked different payments with the same transaction id. Each node needs the other's
 // answers to notice this.
 func TestSameTransactionIDOnTwoNodes(t *testing.T) {
-	node, peer := newTestNode(t, "n1"), newTestNode(t, "n2")
-	node.storeDecision(t, startTime, "acme", "42", "allow", withSubjects(newSubject("payee", "merchant", 1)))
-	peerAnswer := peer.storeDecision(t, startTime, "acme", "42", "allow", withSubjects(newSubject("payee", "merchant", 2)))
-	found, err := peer.FindPayments(t.Context(), []string{"42"}, "acme")
-	if err != nil {
-		t.Fatal(err)
+	node, sibling := newTestNode(t, "n1"), newTestNode(t, "n2")
+	own := node.storeDecision(t, startTime, "acme", "42", "allow", withSubjects(newSubject("payee", "merchant", 1)))
+	copied := sibling.storeDecision(t, startTime, "acme", "42", "allow", withSubjects(newSubject("payee", "merchant", 2)))
+	fraud := func(subjects ...*apiv1.Subject) *apiv1.PaymentOutcome {
+		return &apiv1.PaymentOutcome{TransactionId: "42", Result: "confirmed_fraud", Subjects: subjects}
 	}
-	report := func(peerAnswers PeerAnswers, subjects ...*apiv1.Subject) OutcomeResultWithPeers {
-		t.Helper()
-		list, err := node.ReportWithPeers(t.Context(), []*apiv1.PaymentOutcome{{TransactionId: "42", Result: "confirmed_fraud", Subjects: subjects}}, "acme", peerAnswers)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return list[0]
+	node.Siblings = &testSiblings{isSilent: true}
+	node.mustWait(t, fraud())
+	node.mustWait(t, fraud(newSubject("payee", "merchant", 2)))
+
+	connect(t, node, sibling)
+	if count, err := node.report(t, fraud()); err == nil || count != 0 {
+		t.Errorf("with only the transaction id: %d, %v", count, err)
 	}
-	answers := PeerAnswers{Answers: [][]*apiv1.Decision{found[0].Answers}}
-	if result := report(answers); result.Err == nil || result.Decisions != 0 {
-		t.Errorf("with only the transaction id: %+v", result)
+	if count, err := node.report(t, fraud(newSubject("payee", "merchant", 2))); err != nil || count != 1 {
+		t.Errorf("with the payee of the other node's payment: %d, %v", count, err)
 	}
-	if result := report(answers, newSubject("payee", "merchant", 2)); result.Err != nil || result.Decisions != 0 || len(result.PeerAnswers) != 1 || result.PeerAnswers[0].Id != peerAnswer {
-		t.Errorf("with the payee of the other node's payment: %+v", result)
+	if count, err := node.report(t, fraud(newSubject("payee", "merchant", 3))); err == nil || count != 0 {
+		t.Errorf("with a payee that no node has: %d, %v", count, err)
 	}
-	if result := report(PeerAnswers{IsIncomplete: true}); result.Err != nil || result.Decisions != 0 {
-		t.Errorf("while the other node cannot be reached: %+v", result)
-	}
-	if result := report(PeerAnswers{IsIncomplete: true}, newSubject("payee", "merchant", 2)); result.Err != nil || result.Decisions != 0 {
-		t.Errorf("with the payee of the unreachable node's payment: %+v", result)
-	}
-	if result := report(PeerAnswers{}, newSubject("payee", "merchant", 2)); result.Err == nil {
-		t.Errorf("with a payee that no node has: %+v", result)
-	}
+	node.expectResults(t, own, "")
+	node.expectResults(t, copied, "confirmed_fraud")
 }

@@ -58,9 +58,9 @@ func TestOutcomeGoesToThePaymentAndNotToItsRefund(t *testing.T) {
 	if count, err := node.report(t, &apiv1.PaymentOutcome{DecisionId: refund, Result: "approved"}); count != 0 || err == nil {
 		t.Errorf("the refund took an outcome: %d, %v", count, err)
 	}
-	found, err := node.FindPayments(t.Context(), []string{"T-1"}, "acme")
-	if err != nil || len(found[0].Answers) != 1 {
-		t.Errorf("a sibling gets %v, %v; want only the payment", found, err)
+	found, err := node.FindOrder(t.Context(), "T-1", "acme")
+	if err != nil || len(found) != 1 || found[0].Id != payment {
+		t.Errorf("the order has %v, %v; want only the payment", found, err)
 	}
 }
 

@@ -51,12 +51,8 @@ func TestApprovalOpensOldFilesOnlyForAnOldPayment(t *testing.T) {
 	}
 	today := node.storeDecision(t, node.now, "acme", "T-1", "allow")
 	node.mustReport(t, &apiv1.PaymentOutcome{DecisionId: today, Result: "approved"})
-	for id, isOld := range map[string]bool{"old-1": false, "old-120": true} {
-		o := &apiv1.PaymentOutcome{TransactionId: id, Result: "approved"}
-		node.mustReport(t, o)
-		if _, isNeeded := node.SearchRecent(t.Context(), o, "acme", &PeerAnswers{Answers: make([][]*apiv1.Decision, 1)}, 0); isNeeded != isOld {
-			t.Errorf("%s: the siblings are asked again: %v", id, isNeeded)
-		}
+	for _, id := range []string{"old-1", "old-120"} {
+		node.mustReport(t, &apiv1.PaymentOutcome{TransactionId: id, Result: "approved"})
 	}
 	oldest := &apiv1.PaymentOutcome{TransactionId: "old-150", Result: "approved"}
 	if _, err := node.report(t, oldest); err == nil || !strings.Contains(err.Error(), "specify its date") {
@@ -95,10 +91,10 @@ func TestSearchForAnOldPaymentDoesNotBlockOtherOutcomes(t *testing.T) {
 
 func BenchmarkApproval(b *testing.B) {
 	for _, files := range []int64{10, 400, 4000} {
-		node, count := nodeWithFiles(b, b.TempDir(), files), 0
+		node, sibling, count := nodeWithFiles(b, b.TempDir(), files), newTestNode(b, "n2"), 0
 		for _, place := range []string{"here", "sibling", "unknown"} {
 			b.Run(fmt.Sprint(place, "/", files, "-files"), func(b *testing.B) {
-				outcomes, peers := make([]*apiv1.PaymentOutcome, b.N), make([][]*apiv1.Decision, b.N)
+				outcomes := make([]*apiv1.PaymentOutcome, b.N)
 				for i := range outcomes {
 					count++
 					id := fmt.Sprint("T-", count)
@@ -108,12 +104,14 @@ func BenchmarkApproval(b *testing.B) {
 						node.storeDecision(b, node.now, "acme", id, "allow")
 						_ = node.logs.Allowed.Flush()
 					case "sibling":
-						peers[i] = []*apiv1.Decision{{Id: id, AtMs: node.now, Payment: &apiv1.Payment{TransactionId: id, Phase: "pre"}}}
+						sibling.storeDecision(b, node.now, "acme", id, "allow")
+						_ = sibling.logs.Allowed.Flush()
 					}
 				}
+				node.copyFrom(b, sibling)
 				b.ResetTimer()
 				for i := range outcomes {
-					results, err := node.ReportWithPeers(b.Context(), outcomes[i:i+1], "acme", PeerAnswers{Answers: peers[i : i+1]})
+					results, err := node.Report(b.Context(), outcomes[i:i+1], "acme")
 					if err != nil || (results[0].Err != nil) != (place == "unknown") {
 						b.Fatal(results, err)
 					}
@@ -123,17 +121,11 @@ func BenchmarkApproval(b *testing.B) {
 	}
 }
 
-func TestAnswersKeptFromTheFirstSearchSeeLaterOutcomes(t *testing.T) {
+func TestApprovalThatIsRepeatedInItsBatchIsStoredOnce(t *testing.T) {
 	node := nodeWithFiles(t, t.TempDir(), 1)
 	id := node.storeDecision(t, node.now, "acme", "T-1", "allow")
 	outcomes := []*apiv1.PaymentOutcome{{TransactionId: "T-1", Result: "approved"}, {TransactionId: "T-1", Result: "approved"}}
-	var peers PeerAnswers
-	for i, o := range outcomes {
-		if _, needsOlder := node.SearchRecent(t.Context(), o, "acme", &peers, i); needsOlder || len(peers.recent[o]) != 1 {
-			t.Fatalf("older answers are needed: %v; %d are kept", needsOlder, len(peers.recent[o]))
-		}
-	}
-	results, err := node.ReportWithPeers(t.Context(), outcomes, "acme", peers)
+	results, err := node.Report(t.Context(), outcomes, "acme")
 	if err != nil || results[0].Decisions != 1 || results[1].Decisions != 1 {
 		t.Fatal(results, err)
 	}

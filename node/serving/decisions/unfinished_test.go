@@ -3,6 +3,7 @@ package decisions
 import (
 	"context"
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"os"
 	"slices"
@@ -55,7 +56,9 @@ func newStoryNode(t *testing.T, number byte, tableBytes int, told *[]string) *st
 }
 
 func (n *storyNode) start(now int64) {
-	n.testNode = openNode(n.t, n.dir, Options{Bytes: 1 << 30, UnfinishedBytes: n.tableBytes})
+	n.testNode = openNode(n.t, n.dir, Options{
+		Node: fmt.Sprint("n", n.number), NodeID: NodeIDPrefix{n.number}, Bytes: 1 << 30, UnfinishedBytes: n.tableBytes,
+	})
 	n.now, n.recorder = now, NewRecorder(NodeIDPrefix{n.number}, n.logs, 1_000_000)
 	n.recorder.lastCounter.Store(n.checks * grantSize)
 	n.OnAuthorization = func(d *apiv1.Decision, result string, before payment.Counted) { n.tell(d, result, before) }
@@ -126,24 +129,20 @@ func (n *storyNode) check(c storyCheck) (id string) {
 
 // reportWith records an outcome as a node with a sibling does, and returns whether the table had its checks.
 func (n *storyNode) reportWith(sibling *storyNode, o *apiv1.PaymentOutcome) (isFromTable bool) {
-	ctx, peers := n.t.Context(), PeerAnswers{}
+	ctx := n.t.Context()
+	connect(n.t, n.testNode, sibling.testNode)
+	n.copyFrom(n.t, sibling.testNode)
 	if o.TransactionId != "" {
-		found, err := sibling.FindPayments(ctx, []string{o.TransactionId}, "acme")
-		if err != nil {
-			n.t.Fatal(err)
-		}
-		peers = PeerAnswers{Answers: [][]*apiv1.Decision{found[0].Answers}, Refunds: map[int][]*apiv1.Decision{0: found[0].Refunds}}
-		local, ok := n.findUnfinished(ctx, o.TransactionId, "acme", n.now-2*dayMillis)
-		isFromTable = ok && len(local) > 0
+		found, _, ok := n.findUnfinished(ctx, o.TransactionId, "acme", n.now-2*dayMillis)
+		isFromTable = ok && len(found) > 0
 	}
-	results, err := n.ReportWithPeers(ctx, []*apiv1.PaymentOutcome{o}, "acme", peers)
+	results, err := n.Report(ctx, []*apiv1.PaymentOutcome{o}, "acme")
 	if err != nil {
 		n.t.Fatal(err)
 	}
-	n.tell(o, results[0].Decisions, results[0].Err, results[0].lastCheck.GetId())
-	for _, d := range results[0].PeerAnswers {
-		sibling.reportWith(n, results[0].Forwarded(o, d))
-	}
+	n.tell(o, results[0].Decisions, results[0].Err)
+	sibling.copyFrom(n.t, n.testNode)
+	sibling.countCopies(n.t)
 	return isFromTable
 }
 
@@ -247,7 +246,7 @@ func TestAFindingKeepsTheFactsOfItsDecision(t *testing.T) {
 	node.check(storyCheck{institution: "acme", advice: "allow", payment: risk.Payment{TransactionID: "T-1", Amount: 900, Phase: risk.PhaseIn}})
 	node.mustReport(t, &apiv1.PaymentOutcome{TransactionId: "T-1", Result: "confirmed_fraud"})
 	copies := &search{Filter: &Filter{req: &apiv1.ListDecisionsRequest{}, institution: "acme", to: node.now + 1}, archive: node.Archive}
-	if err := copies.addCopies(t.Context(), TransactionKey("T-1"), 0); err != nil || len(copies.found) != 1 || len(copies.found[0].Facts) != 1 {
+	if err := copies.addCopies(t.Context(), TransactionKey("T-1"), 0, math.MaxInt64); err != nil || len(copies.found) != 1 || len(copies.found[0].Facts) != 1 {
 		t.Errorf("the copies are %v (%v)", copies.found, err)
 	}
 }
