@@ -1,6 +1,7 @@
 package lookback
 
 import (
+	"context"
 	"sync/atomic"
 	"time"
 
@@ -22,7 +23,15 @@ const (
 // copyWatch holds the times, in Unix milliseconds, that say which copies need a search.
 type copyWatch struct {
 	blocksChangedAt atomic.Int64
-	oldCopiedAt     atomic.Int64 // zero once a full search has begun
+	oldCopiedAt     atomic.Int64 // zero once a full search has covered them
+	oldestDelayed   atomic.Int64 // see noteDelayed; zero without any
+}
+
+// noteDelayed records the time of a check that the search after a rule change may have missed.
+func (c *copyWatch) noteDelayed(at int64) {
+	for old := c.oldestDelayed.Load(); (old == 0 || at < old) && !c.oldestDelayed.CompareAndSwap(old, at); {
+		old = c.oldestDelayed.Load()
+	}
 }
 
 // beginWatching must precede the first call of Forget.
@@ -39,6 +48,9 @@ func (k *Keeper) beginWatching() error {
 
 // noteCopy is like [Keeper.Record] for a check that is copied in.
 func (k *Keeper) noteCopy(at int64, ledgerSize uint64) {
+	if at < k.Now().Add(-pollInterval).UnixMilli() {
+		k.copies.noteDelayed(at)
+	}
 	switch _, since := k.journal.WatchedSince(); {
 	case at < since:
 		k.copies.oldCopiedAt.Store(k.Now().UnixMilli())
@@ -51,6 +63,19 @@ func (k *Keeper) noteCopy(at int64, ledgerSize uint64) {
 func (k *Keeper) areOldCopiesDue() bool {
 	at := k.copies.oldCopiedAt.Load()
 	return at != 0 && k.Now().Sub(time.UnixMilli(at)).Abs() > oldCopiesPause
+}
+
+// searchOldCopies runs that search if it is due. An interrupted search stays due.
+func (k *Keeper) searchOldCopies(ctx context.Context) error {
+	at := k.copies.oldCopiedAt.Load()
+	if !k.areOldCopiesDue() {
+		return nil
+	}
+	err := k.searchDaily(ctx)
+	if err == nil {
+		k.copies.oldCopiedAt.CompareAndSwap(at, 0)
+	}
+	return err
 }
 
 // wasRaisedElsewhere reports whether an alert is about a change and a check from before the journal began to watch.

@@ -86,8 +86,11 @@ func (k *Keeper) UseLog(checks *checklog.Log) error {
 	if err := k.beginWatching(); err != nil {
 		return err
 	}
+	k.backlog.searchedSize.Store(k.journal.Cursor()) // a copy may precede the first search
 	if checks.MayHaveUnseenCopies() {
-		k.backlog.add(0, true)
+		if err := k.journal.SetCursor(0); err != nil { // see Resume
+			return err
+		}
 	}
 	if k.journal.Forgotten() != 0 {
 		return nil

@@ -18,7 +18,8 @@ func (node *testNode) setPrivateList(advice risk.Advice, phones ...string) {
 	for _, phone := range phones {
 		entry.Tokens = append(entry.Tokens, node.phoneTokens(phone)[0].Token)
 	}
-	node.checker.SetOwnLists([]check.ExceptionChange{entry})
+	node.ownLists = []check.ExceptionChange{entry}
+	node.checker.SetOwnLists(node.ownLists)
 	node.keeper.followOwnBlocks()
 	node.searchListingChanges()
 }

@@ -148,9 +148,11 @@ func (k *Keeper) searchChanges(ctx context.Context) {
 		}
 		keys, examineAll, size := k.backlog.take()
 		err := k.search(ctx, keys, examineAll, size)
-		if err == nil && (cause == loop.Due && !examineAll || k.areOldCopiesDue()) {
-			k.copies.oldCopiedAt.Store(0)
+		if err == nil && cause == loop.Due && !examineAll {
 			err = k.searchDaily(ctx)
+		}
+		if err == nil {
+			err = k.searchOldCopies(ctx)
 		}
 		if err != nil && ctx.Err() == nil {
 			k.Log.Error("alarm", "error", err)

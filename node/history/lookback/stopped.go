@@ -115,13 +115,25 @@ func (s *StoppedPayments) searchAfterChange(ctx context.Context) error {
 	switch {
 	case searchedRules == "":
 		return s.journal.SetRules(current)
-	case current == searchedRules, current != previousRules: // after a change, wait for one more poll so that queued checks get written
+	case current == searchedRules:
+		return s.searchDelayedCopies(ctx)
+	case current != previousRules: // after a change, wait for one more poll so that queued checks get written
 		return nil
 	}
-	if err := s.searchStopped(ctx); err != nil {
+	if err := s.searchStopped(ctx, 0); err != nil {
 		return err
 	}
 	return s.journal.SetRules(current)
+}
+
+// searchDelayedCopies repeats the last search for the checks that were copied in since.
+func (s *StoppedPayments) searchDelayedCopies(ctx context.Context) (err error) {
+	if from := s.copies.oldestDelayed.Swap(0); from != 0 {
+		if err = s.searchStopped(ctx, from); err != nil {
+			s.copies.noteDelayed(from)
+		}
+	}
+	return err
 }
 
 // rulesFingerprint returns a string that identifies the active rules, and updates the rule fields
@@ -162,16 +174,17 @@ type releasablePayment struct {
 var errStale = errors.New("this node's data is stale")
 
 // searchStopped re-evaluates earlier payments, newest first. Only the latest answer to each payment
-// is considered.
-func (s *StoppedPayments) searchStopped(ctx context.Context) (err error) {
+// is considered. copiesFrom is zero after a rule change.
+func (s *StoppedPayments) searchStopped(ctx context.Context, copiesFrom int64) (err error) {
 	endMillis, started := s.Now().UnixMilli()+1, time.Now()
 	seen, candidates, alertCount := map[uint64]struct{}{}, []releasablePayment(nil), 0
 	flushCandidates := func() {
 		var count int
-		count, err = s.createAlerts(ctx, candidates, endMillis)
+		count, err = s.createAlerts(ctx, candidates, endMillis, copiesFrom != 0)
 		alertCount, candidates = alertCount+count, candidates[:0]
 	}
-	readErr := s.answers.EachStricterAnswer(ctx, endMillis-min(maxPaymentAge, s.Config.Journal.Keep).Milliseconds(), endMillis, func(d *apiv1.Decision) bool {
+	from := max(copiesFrom, endMillis-min(maxPaymentAge, s.Config.Journal.Keep).Milliseconds())
+	readErr := s.answers.EachStricterAnswer(ctx, from, endMillis, func(d *apiv1.Decision) bool {
 		if time.Since(started) > workSlice {
 			if !env.Pause(ctx, workPause) {
 				return false
@@ -271,8 +284,8 @@ func (s *StoppedPayments) hasSuspendedListing(q *check.Query) bool {
 }
 
 // createAlerts creates an alert for each candidate, unless it already has an alert or a more recent
-// answer.
-func (s *StoppedPayments) createAlerts(ctx context.Context, candidates []releasablePayment, endMillis int64) (alertCount int, err error) {
+// answer. If the rules are unchanged, old history gets only a note, because a sibling has raised its alerts.
+func (s *StoppedPayments) createAlerts(ctx context.Context, candidates []releasablePayment, endMillis int64, areRulesUnchanged bool) (alertCount int, err error) {
 	if len(candidates) == 0 {
 		return 0, nil
 	}
@@ -294,6 +307,9 @@ func (s *StoppedPayments) createAlerts(ctx context.Context, candidates []releasa
 		}
 		alert.Transaction, alert.CheckedAt, alert.Amount, alert.Currency, alert.Then = n.Transaction, n.At, n.Amount, n.Currency, n.Advice
 		n.Advice = alert.Now
+		if _, since := s.journal.WatchedSince(); areRulesUnchanged && n.At < since {
+			return nil, true
+		}
 		alertCount++
 		return []store.Alert{alert}, true
 	})

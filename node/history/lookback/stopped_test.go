@@ -19,14 +19,15 @@ import (
 // after rule changes.
 type rulesNode struct {
 	*testNode
-	stopped                *StoppedPayments
-	latestVersion          uint32
-	sources                map[uint32][]byte
-	recheckedTransactionID string // transaction ID with a newer answer at another node
+	stopped       *StoppedPayments
+	latestVersion uint32
+	sources       map[uint32][]byte
 }
 
-func newRulesNode(t *testing.T) *rulesNode {
-	node := &rulesNode{testNode: newTestNode(t), sources: map[uint32][]byte{}}
+func newRulesNode(t *testing.T) *rulesNode { return withRules(newTestNode(t)) }
+
+func withRules(plain *testNode) *rulesNode {
+	node := &rulesNode{testNode: plain, sources: map[uint32][]byte{}}
 	node.start()
 	return node
 }
@@ -45,14 +46,6 @@ func (node *rulesNode) start() {
 
 func (node *rulesNode) EachStricterAnswer(ctx context.Context, from, to int64, visit func(*apiv1.Decision) bool) error {
 	return node.answers.Archive.VisitAdvised(ctx, "member", from, to, visit)
-}
-
-func (node *rulesNode) HaveLaterAnswers(_ context.Context, payments []*apiv1.Decision) []bool {
-	hasLaterAnswer := make([]bool, len(payments))
-	for i, decision := range payments {
-		hasLaterAnswer[i] = decision.Payment.TransactionId == node.recheckedTransactionID
-	}
-	return hasLaterAnswer
 }
 
 // pollRules performs two rounds of Run, because the search starts only in the second round after a
@@ -138,7 +131,15 @@ func TestPaymentIsReleasedOnlyIfNothingElseStopsIt(t *testing.T) {
 				node.t.Fatalf("T-1: got %s, want allow", got)
 			}
 		}},
-		"newer answer at another node": {change: func(node *rulesNode) { node.recheckedTransactionID = "T-1" }},
+		"newer answer at another node": {change: func(node *rulesNode) {
+			sibling := withRules(newSibling(node.t, 1))
+			sibling.activateRules(refuseAll)
+			sibling.turnOffRule("refuse-all")
+			if got := sibling.checkPayment("member", "T-1", phone).Advice; got != "allow" {
+				node.t.Fatalf("T-1: got %s, want allow", got)
+			}
+			node.copyFrom(sibling.testNode)
+		}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			node := newRulesNode(t)

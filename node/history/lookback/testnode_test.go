@@ -3,6 +3,7 @@ package lookback
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"path/filepath"
 	"testing"
@@ -41,16 +42,20 @@ type testNode struct {
 	queuedNotes []*store.PaymentNote
 	// counterBytes is the memory for velocity counters. Zero is enough for a few hundred payments.
 	counterBytes int64
+	ownLists     []check.ExceptionChange // the last private list
 }
 
-func newTestNode(t testing.TB) *testNode {
+func newTestNode(t testing.TB) *testNode { return newSibling(t, 0) }
+
+// newSibling returns one of the institution's nodes. Each has a ledger of its own, and copies nothing by itself.
+func newSibling(t testing.TB, number byte) *testNode {
 	t.Helper()
 	secret := serving.TokenKey{Epoch: 1, Secret: [32]byte{1, 31: 9}}
 	node := &testNode{t: t, Ledger: ledgertest.New(t), keys: serving.NewKeys([]serving.TokenKey{secret}, nil)}
 	settings := config.Default()
-	settings.Data = t.TempDir()
+	settings.Name, settings.Data = fmt.Sprint("n", number+1), t.TempDir()
 	node.env = &env.Env{Config: &settings, Identity: identity.Identity{Institution: "member"}, Log: slog.New(slog.DiscardHandler),
-		Now: node.now, Closing: make(chan struct{})}
+		ID: risk.ID{number}, Nodes: func() ([]*risk.NodeRecord, error) { return nil, nil }, Now: node.now, Closing: make(chan struct{})}
 	node.open()
 	t.Cleanup(node.close)
 	node.CreateNetwork(secret.Secret) // founds the network
