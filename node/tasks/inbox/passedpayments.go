@@ -61,7 +61,7 @@ func (k *Keeper) readAlerts(ctx context.Context, after uint64) (uint64, error) {
 			return after, err
 		}
 		events, mergedIDs := k.passedPaymentEvents(payments, payees)
-		events = slices.Concat(events, releasedPaymentEvents(alerts), blockedPaymentEvents(alerts))
+		events = slices.Concat(events, releasedPaymentEvents(alerts), blockedPaymentEvents(k.checker.Load(), alerts))
 		if err := k.putEvents(events...); err != nil {
 			return after, err
 		}
