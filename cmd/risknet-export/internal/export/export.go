@@ -32,8 +32,7 @@ type Target interface {
 
 // Source is the nodes of an institution.
 type Source interface {
-	// Nodes returns their addresses by name.
-	Nodes(context.Context) (map[string]string, error)
+	Nodes(context.Context) ([]*apiv1.Node, error)
 	Read(ctx context.Context, address string, req *apiv1.ReadFeedRequest) (*apiv1.ReadFeedResponse, error)
 }
 
@@ -69,7 +68,7 @@ type exporter struct {
 	events  chan event
 	running sync.WaitGroup
 	readers map[string]*reader                // by node
-	nodes   atomic.Pointer[map[string]string] // from Source.Nodes
+	nodes   atomic.Pointer[map[string]string] // their addresses by name
 
 	positions         map[string]Position // including the uncommitted rows
 	isChanged         bool                // since the last commit
@@ -142,7 +141,12 @@ func (e *exporter) take(ctx context.Context, next event) error {
 }
 
 // follow starts and stops readers, so that there is one for each node.
-func (e *exporter) follow(ctx context.Context, nodes map[string]string) {
+func (e *exporter) follow(ctx context.Context, list []*apiv1.Node) {
+	nodes := map[string]string{}
+	for _, n := range list {
+		nodes[n.Name] = n.Api
+		e.noteID(n.Name, n.Id[:min(len(n.Id), shortIDDigits)])
+	}
 	e.nodes.Store(&nodes)
 	for name, r := range e.readers {
 		if nodes[name] != r.address {
@@ -171,6 +175,7 @@ func (e *exporter) followRemoved(ctx context.Context, names ...string) {
 
 func (e *exporter) takePage(next event) error {
 	name, page := next.from.node, next.page
+	e.nameDecidingNodes(next.batch)
 	err := e.useTarget(func(ctx context.Context) error { return e.Target.Write(ctx, next.batch) })
 	if err != nil {
 		return err

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"maps"
 	"net/http"
 	"net/http/httptest"
 	"path/filepath"
@@ -24,7 +23,8 @@ import (
 	"github.com/risknet/risknet/cmd/risknet-export/internal/rows"
 )
 
-// world is both the nodes and the target. Each node has three decisions, and gives one a page.
+// world is both the nodes and the target. Each node has three decisions, and gives one a page. The node n1 is
+// at the address a, n2 at b, and n3 at c.
 type world struct {
 	*testing.T
 	path string
@@ -32,6 +32,8 @@ type world struct {
 	mu        sync.Mutex
 	nodes     map[string]string
 	nodeErrs  map[string]error
+	copied    map[string]int    // how many of a node's decisions the other nodes have
+	outcomes  map[string]string // the decision of an outcome on a node's first page
 	commitErr error
 	isStalled bool
 	written   []string
@@ -48,26 +50,54 @@ func (w *world) change(do func()) {
 	do()
 }
 
-func (w *world) Nodes(context.Context) (nodes map[string]string, _ error) {
-	w.change(func() { nodes = maps.Clone(w.nodes) })
+func (w *world) Nodes(context.Context) (nodes []*apiv1.Node, _ error) {
+	w.change(func() {
+		for name, address := range w.nodes {
+			nodes = append(nodes, &apiv1.Node{Name: name, Api: address, Id: strings.Repeat(address, 32)})
+		}
+	})
 	return nodes, nil
 }
 
-func (w *world) Read(_ context.Context, address, cursor string) (page *apiv1.ReadFeedResponse, err error) {
-	w.change(func() { err = w.nodeErrs[address] })
-	next, _ := strconv.Atoi(cursor)
-	now := time.Now().UnixMilli()
-	page = &apiv1.ReadFeedResponse{Cursor: cursor, NowMs: now, CompleteUntilMs: now}
-	if next < 3 {
-		page.Decisions = []*apiv1.Decision{{Id: fmt.Sprint(address, next)}}
+var addresses = map[string]string{"n1": "a", "n2": "b", "n3": "c"}
+
+// decisionID ends with the node's address and the number.
+func decisionID(node string, number int) string {
+	return fmt.Sprint(strings.Repeat("0", 12), strings.Repeat(addresses[node], 19), number)
+}
+
+func (w *world) Read(_ context.Context, address string, req *apiv1.ReadFeedRequest) (*apiv1.ReadFeedResponse, error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if err := w.nodeErrs[address]; err != nil {
+		return nil, err
+	}
+	next, _ := strconv.Atoi(req.Cursor)
+	now, stored := time.Now().UnixMilli(), w.copied[req.Origin]
+	page := &apiv1.ReadFeedResponse{Node: req.Origin, Cursor: req.Cursor, NowMs: now, CompleteUntilMs: 1}
+	for name := range addresses {
+		if addresses[name] != address && w.copied[name] > 0 {
+			page.Origins = append(page.Origins, name)
+		} else if addresses[name] == address && req.Origin == "" {
+			page.Node, page.CompleteUntilMs, stored = name, now, 3
+		}
+	}
+	if next < stored {
+		page.Decisions = []*apiv1.Decision{{Id: decisionID(page.Node, next), Node: page.Node}}
 		page.Cursor, page.More, page.CompleteUntilMs = strconv.Itoa(next+1), true, 1
 	}
-	return page, err
+	if id := w.outcomes[page.Node]; id != "" && next == 0 {
+		page.Outcomes = []*apiv1.FeedOutcome{{Outcome: &apiv1.PaymentOutcome{DecisionId: id}}}
+	}
+	return page, nil
 }
 
 func (w *world) Write(_ context.Context, batch rows.Batch) error {
 	for _, d := range batch.Decisions {
-		w.change(func() { w.written = append(w.written, d.ID) })
+		w.change(func() { w.written = append(w.written, d.ID[len(d.ID)-2:]) })
+	}
+	for _, o := range batch.Outcomes {
+		w.change(func() { w.written = append(w.written, o.DecisionID[len(o.DecisionID)-2:]+"@"+o.Node) })
 	}
 	return nil
 }

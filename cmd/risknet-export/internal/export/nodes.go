@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"google.golang.org/grpc/codes"
@@ -20,8 +21,8 @@ const readTimeout = 20 * time.Second
 // OwnNodes is the [Source] of the institution in a client's certificate.
 type OwnNodes struct{ Client *client.Client }
 
-// Nodes returns the addresses that the network has recorded for the nodes.
-func (o OwnNodes) Nodes(ctx context.Context) (map[string]string, error) {
+// Nodes returns the nodes as the network has recorded them.
+func (o OwnNodes) Nodes(ctx context.Context) ([]*apiv1.Node, error) {
 	caller, err := identity.FromCertificate(o.Client.TLSConfig().Certificates[0].Leaf)
 	if err != nil {
 		return nil, fmt.Errorf("certificate: %w", err)
@@ -33,12 +34,7 @@ func (o OwnNodes) Nodes(ctx context.Context) (map[string]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	nodes := map[string]string{}
-	for _, n := range network.Nodes {
-		if n.Institution == caller.Institution {
-			nodes[n.Name] = n.Api
-		}
-	}
+	nodes := slices.DeleteFunc(slices.Clone(network.Nodes), func(n *apiv1.Node) bool { return n.Institution != caller.Institution })
 	if len(nodes) == 0 {
 		return nil, fmt.Errorf("profile: the network has no node of %s; only an institution's own nodes have a feed for it", caller.Institution)
 	}

@@ -36,9 +36,9 @@ A gap is a time range with missing records. The exporter's alarm reports one of 
 | ´dropped´ | The node could not record some decisions, because its disk was slow or full, or because they exceeded the ´decisions.allowed´ limit. |
 | ´unclean_stop´ | The node was killed or lost power, so the last two seconds before the stop may be missing. Earlier releases do not record a clean stop, so they always cause this gap when they stop. |
 | ´rebuilt´ | The node was rebuilt, because its data was untrusted. If the disk was reverted to an old copy, such as a machine snapshot, the decisions made since that copy are missing. A node detects this only if the ledger has grown since the copy was made. |
-| ´set_back´ | The node lost its stored decisions, or they were restored from a backup. If [a later restore](../operate/replace.md#restore-a-large-node-faster) recovers more decisions, they are exported too. |
+| ´set_back´ | The node lost its stored decisions, or they were restored from a backup, and no other node has a copy. If [a later restore](../operate/replace.md#restore-a-large-node-faster) recovers more decisions, they are exported too. |
 | ´damaged´ | The node cannot read some of its data files. |
-| ´node_left´ | The hub removed the node, possibly before its last records were read. |
+| ´node_left´ | The hub removed the node, possibly before its last records were read or copied. |
 `
 
 var columnTypes = map[string]string{

@@ -28,6 +28,8 @@ type Position struct {
 	CompleteUntilMs int64  `json:"complete_until_ms"`
 	HasLeft         bool   `json:"left,omitempty"` // the network has removed the node
 	Gaps            []Gap  `json:"gaps,omitempty"` // the latest, oldest first
+	// IDs has the short ids of the nodes with this name. An outcome may come long after their removal.
+	IDs []string `json:"ids,omitempty"`
 }
 
 // Gap is an apiv1.FeedGap, for people.

@@ -29,7 +29,7 @@ type event struct {
 	// isCaughtUp is true once the reader has all that the node had recorded at the reader's start.
 	isCaughtUp bool
 	err        error
-	nodes      map[string]string
+	nodes      []*apiv1.Node
 }
 
 // reader fetches the pages of one node.

@@ -108,7 +108,7 @@ type Outcome struct {
 	RecordedAt time.Time `json:"recorded_at" parquet:"recorded_at,timestamp(millisecond)"`
 	// When the outcome occurred.
 	Time time.Time `json:"time" parquet:"time,timestamp(millisecond)"`
-	// The name of the node that stores the decision.
+	// The name of the node that made the decision.
 	Node string `json:"node" parquet:"node,dict"`
 	// The `id` of the decision.
 	DecisionID string `json:"decision_id" parquet:"decision_id"`
