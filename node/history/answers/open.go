@@ -87,7 +87,7 @@ func Open(e *env.Env, checkWritable func() error, keys *serving.Keys) (*Service,
 	if keepsDecisions {
 		s.Archive = decisions.NewArchive(s.logs, e.Config.Name, func() int64 { return e.Now().UnixMilli() }, serving.ContainsPersonalIdentifier)
 		s.Archive.Siblings = s.Copies
-		s.feed = feed.New(e, s.logs, s.Archive, s.Copies.IsStarting)
+		s.feed = feed.New(e, s.logs, s.Archive, s.Copies)
 	}
 	// c.Allowed is the maximum number of "allow" answers that are stored per second.
 	s.Recorder = decisions.NewRecorder(s.options.NodeID, s.logs, c.Allowed)

@@ -1,5 +1,5 @@
-// Package feed gives an institution the decisions and outcomes that one of its nodes has recorded, oldest first, from a cursor. The
-// node keeps nothing about a reader between two calls.
+// Package feed gives an institution the decisions and outcomes that one of its nodes has recorded, oldest first,
+// from a cursor. The node keeps nothing about a reader between two calls.
 //
 // A reader therefore cannot delay a check, or the removal of old records. The feed returns only synced
 // records. Otherwise a cursor could point past the end of the log after a power failure.
@@ -13,7 +13,9 @@ import (
 	"cmp"
 	"context"
 	"math"
+	"slices"
 
+	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
 	"github.com/risknet/risknet/api/rpcerror"
@@ -34,21 +36,30 @@ var logNames = [...]string{"allowed", "advised", "outcomes"}
 
 const outcomesLog = 2 // in logNames
 
+// errCopying keeps a reader from taking the end of an unfinished copy for the end of the origin's records.
+var errCopying = status.Error(codes.Unavailable, "this node is still copying the records of its siblings; try again later")
+
+// Copies fetches the records of the node's siblings.
+type Copies interface {
+	// IsStarting reports whether the node has yet to learn what they have.
+	IsStarting() bool
+	Status() []*apiv1.HistoryCopy
+}
+
 // Service implements the API of the feed.
 type Service struct {
 	apiv1.UnimplementedFeedServer
-	env        *env.Env
-	logs       [len(logNames)]*recordlog.Log
-	findings   *recordlog.Log
-	archive    *decisions.Archive
-	isStarting func() bool
-	slot       chan struct{} // one page at a time, so that readers take at most one core
+	env      *env.Env
+	logs     [len(logNames)]*recordlog.Log
+	findings *recordlog.Log
+	archive  *decisions.Archive
+	copies   Copies
+	slot     chan struct{} // one page at a time, so that readers take at most one core
 }
 
-// New returns the feed of a node that keeps decisions. isStarting reports whether the node has yet to learn if a
-// sibling has earlier records of it.
-func New(e *env.Env, logs *decisions.Logs, archive *decisions.Archive, isStarting func() bool) *Service {
-	s := &Service{env: e, findings: logs.Findings, archive: archive, isStarting: isStarting, slot: make(chan struct{}, 1)}
+// New returns the feed of a node that keeps decisions.
+func New(e *env.Env, logs *decisions.Logs, archive *decisions.Archive, copies Copies) *Service {
+	s := &Service{env: e, findings: logs.Findings, archive: archive, copies: copies, slot: make(chan struct{}, 1)}
 	s.logs = [...]*recordlog.Log{logs.Allowed, logs.Advised, logs.Outcomes}
 	return s
 }
@@ -63,6 +74,10 @@ func (s *Service) ReadFeed(ctx context.Context, req *apiv1.ReadFeedRequest) (*ap
 	if err != nil {
 		return nil, rpcerror.From(err, problem.Invalid)
 	}
+	isUnfinished := func(c *apiv1.HistoryCopy) bool { return c.MissingBytes > 0 && !c.Silent }
+	if node != s.env.Config.Name && (s.copies.IsStarting() || slices.ContainsFunc(s.copies.Status(), isUnfinished)) {
+		return nil, errCopying
+	}
 	select {
 	case s.slot <- struct{}{}:
 		defer func() { <-s.slot }()
@@ -74,7 +89,7 @@ func (s *Service) ReadFeed(ctx context.Context, req *apiv1.ReadFeedRequest) (*ap
 	response.NowMs, response.CompleteUntilMs = s.env.Now().UnixMilli(), math.MaxInt64
 	response.Origins = s.archive.Origins()[1:]
 	switch {
-	case s.isStarting():
+	case s.copies.IsStarting():
 		response.CompleteUntilMs = 0
 	case place.backfill.isActive():
 		err = s.readBackfill(ctx, p, &place.backfill)

@@ -26,19 +26,36 @@ type testNode struct {
 	*testing.T
 	*Service
 	recorder *decisions.Recorder
+	siblings *fakeCopies
+	dir      string
+	opened   *decisions.Logs
 }
+
+type fakeCopies struct {
+	isStarting bool
+	status     []*apiv1.HistoryCopy
+}
+
+func (c *fakeCopies) IsStarting() bool             { return c.isStarting }
+func (c *fakeCopies) Status() []*apiv1.HistoryCopy { return c.status }
 
 // newNode returns a node of acme, which stores so many answers of allow a second.
 func newNode(t *testing.T, allowedPerSecond int) *testNode {
-	logs, err := decisions.Open(t.TempDir(), decisions.Options{Keep: time.Hour, Bytes: 1 << 26})
+	return openNode(t, t.TempDir(), "n1", allowedPerSecond)
+}
+
+func openNode(t *testing.T, dir, name string, allowedPerSecond int) *testNode {
+	id := decisions.NodeIDPrefix{name[1]}
+	logs, err := decisions.Open(dir, decisions.Options{Node: name, NodeID: id, Keep: time.Hour, Bytes: 1 << 26})
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = logs.Close() })
-	archive := decisions.NewArchive(logs, "n1", func() int64 { return time.Now().UnixMilli() }, func(string) bool { return false })
-	e := &env.Env{Config: &config.Config{Name: "n1"}, Now: time.Now}
+	archive := decisions.NewArchive(logs, name, func() int64 { return time.Now().UnixMilli() }, func(string) bool { return false })
+	e := &env.Env{Config: &config.Config{Name: name}, Now: time.Now}
 	e.Caller = func(context.Context) identity.Identity { return identity.Identity{Institution: "acme"} }
-	return &testNode{t, New(e, logs, archive), decisions.NewRecorder(decisions.NodeIDPrefix{1}, logs, allowedPerSecond)}
+	siblings := &fakeCopies{}
+	return &testNode{t, New(e, logs, archive, siblings), decisions.NewRecorder(id, logs, allowedPerSecond), siblings, dir, logs}
 }
 
 // emptySource has no listings.
@@ -78,13 +95,15 @@ func (n *testNode) report(institution, id string) {
 }
 
 // read returns a page as a client gets it.
-func (n *testNode) read(cursor string) *apiv1.ReadFeedResponse {
+func (n *testNode) read(cursor string) *apiv1.ReadFeedResponse { return n.readOrigin("", cursor) }
+
+func (n *testNode) readOrigin(origin, cursor string) *apiv1.ReadFeedResponse {
 	for _, log := range n.logs {
 		if err := log.Sync(); err != nil {
 			n.Fatal(err)
 		}
 	}
-	sent, err := n.ReadFeed(n.Context(), &apiv1.ReadFeedRequest{Cursor: cursor})
+	sent, err := n.ReadFeed(n.Context(), &apiv1.ReadFeedRequest{Cursor: cursor, Origin: origin})
 	if err != nil {
 		n.Fatal(err)
 	}
