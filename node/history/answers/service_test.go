@@ -13,6 +13,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/node/base/env"
+	"github.com/risknet/risknet/node/history/copies"
 	"github.com/risknet/risknet/node/serving/decisions"
 )
 
@@ -28,6 +29,23 @@ func newEnv() *env.Env {
 	return &env.Env{Caller: func(ctx context.Context) identity.Identity { return ctx.Value(callerKey{}).(identity.Identity) }}
 }
 
+// storeAnswer stores an "allow" answer, and returns its id. number makes the id unique.
+func storeAnswer(t *testing.T, logs *decisions.Logs, institution, transactionID string, number int) string {
+	t.Helper()
+	now := time.Now().UnixMilli()
+	id, err := decisions.ParseID(fmt.Sprintf("%012x%08x%012x", now, 1, number))
+	if err != nil {
+		t.Fatal(err)
+	}
+	d := &apiv1.Decision{Institution: institution, Payment: &apiv1.Payment{TransactionId: transactionID},
+		Answer: &apiv1.CheckResponse{Advice: "allow", DecisionId: id.String(), Reasons: []*apiv1.Reason{{Exit: &apiv1.Exit{How: "Ask."}}}}}
+	record, err := d.MarshalVT()
+	if err != nil || !logs.Allowed.Append(now, [2]uint64{id.Key(), decisions.TransactionKey(transactionID)}, append([]byte{'d'}, record...)) {
+		t.Fatal("the decision was not stored", err)
+	}
+	return id.String()
+}
+
 // newServiceWithAnswers returns a service that has stored one "allow" answer for payment T-1 per
 // institution. It also returns the answers' ids by institution.
 func newServiceWithAnswers(t *testing.T, institutions ...string) (service *Service, ids map[string]string) {
@@ -39,25 +57,14 @@ func newServiceWithAnswers(t *testing.T, institutions ...string) (service *Servi
 	t.Cleanup(func() { _ = logs.Close() })
 	ids = map[string]string{}
 	for i, institution := range institutions {
-		now := time.Now().UnixMilli()
-		id, err := decisions.ParseID(fmt.Sprintf("%012x%08x%012x", now, 1, i))
-		if err != nil {
-			t.Fatal(err)
-		}
-		d := &apiv1.Decision{Institution: institution, Payment: &apiv1.Payment{TransactionId: "T-1"},
-			Answer: &apiv1.CheckResponse{Advice: "allow", DecisionId: id.String(), Reasons: []*apiv1.Reason{{Exit: &apiv1.Exit{How: "Ask."}}}}}
-		record, err := d.MarshalVT()
-		if err != nil || !logs.Allowed.Append(now, [2]uint64{id.Key(), decisions.TransactionKey("T-1")}, append([]byte{'d'}, record...)) {
-			t.Fatal("the decision was not stored", err)
-		}
-		ids[institution] = id.String()
+		ids[institution] = storeAnswer(t, logs, institution, "T-1", i)
 	}
 	archive := decisions.NewArchive(logs, "n1", func() int64 { return time.Now().UnixMilli() }, func(string) bool { return false })
-	return &Service{Env: newEnv(), Archive: archive}, ids
+	return &Service{Env: newEnv(), Archive: archive, Copies: copies.New(newEnv())}, ids
 }
 
-// A node can serve several institutions. Each must see only its own stored answers, even if another
-// node asks on its behalf. Here "acme" runs the node, and the node also serves "guest".
+// A node can serve several institutions. Each must see only its own stored answers. Here "acme" runs the
+// node, and the node also serves "guest". Only nodes of v0.10.0 ask a sibling, and they must take it for down.
 func TestInstitutionSeesOnlyItsOwnDecisions(t *testing.T) {
 	s, ids := newServiceWithAnswers(t, "acme", "guest")
 	for name, c := range map[string]struct {
@@ -67,13 +74,13 @@ func TestInstitutionSeesOnlyItsOwnDecisions(t *testing.T) {
 		"the node's own institution":                     {callerContext(t, "acme", identity.RoleMember), "", "acme", ""},
 		"an operator":                                    {callerContext(t, "acme", identity.RoleOperator), "", "acme", ""},
 		"an institution that the node serves":            {callerContext(t, "guest", identity.RoleMember), "", "guest", ""},
-		"another node for itself":                        {callerContext(t, "acme", identity.RoleNode), "", "acme", ""},
-		"another node for a served institution":          {callerContext(t, "acme", identity.RoleNode), "guest", "guest", ""},
+		"another node for itself":                        {callerContext(t, "acme", identity.RoleNode), "", "", "Unavailable"},
+		"another node for a served institution":          {callerContext(t, "acme", identity.RoleNode), "guest", "", "Unavailable"},
 		"a served institution asks for acme's decisions": {callerContext(t, "guest", identity.RoleMember), "acme", "", "PermissionDenied"},
 		"acme asks for a served institution's decisions": {callerContext(t, "acme", identity.RoleMember), "guest", "", "PermissionDenied"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			page, err := s.ListDecisions(c.caller, &apiv1.ListDecisionsRequest{TransactionId: "T-1", ThisNode: true, Institution: c.institution})
+			page, err := s.ListDecisions(c.caller, &apiv1.ListDecisionsRequest{TransactionId: "T-1", Institution: c.institution})
 			if c.wantCode != "" {
 				if status.Code(err).String() != c.wantCode {
 					t.Errorf("ListDecisions: %v", err)
@@ -84,12 +91,12 @@ func TestInstitutionSeesOnlyItsOwnDecisions(t *testing.T) {
 				t.Fatalf("%v, %v", page, err)
 			}
 			for institution, id := range ids {
-				d, err := s.GetDecision(c.caller, &apiv1.GetDecisionRequest{Id: id, ThisNode: true, Institution: c.institution})
+				d, err := s.GetDecision(c.caller, &apiv1.GetDecisionRequest{Id: id, Institution: c.institution})
 				if found := err == nil; found != (institution == c.wantInstitution) || err != nil && status.Code(err) != codes.NotFound {
 					t.Errorf("the decision of %s: %v, %v", institution, d, err)
 				}
 			}
-			resp, err := s.ReportOutcomes(c.caller, &apiv1.ReportOutcomesRequest{ThisNode: true, Institution: c.institution,
+			resp, err := s.ReportOutcomes(c.caller, &apiv1.ReportOutcomesRequest{Institution: c.institution,
 				Outcomes: []*apiv1.PaymentOutcome{{TransactionId: "T-1", Result: "approved"}, {DecisionId: ids[c.wantInstitution], Result: "approved"}}})
 			if err != nil || resp.Results[0].Decisions != 1 || resp.Results[1].Decisions != 1 {
 				t.Errorf("ReportOutcomes: %v, %v", resp, err)
@@ -101,11 +108,11 @@ func TestInstitutionSeesOnlyItsOwnDecisions(t *testing.T) {
 // Answers are stored without their derived Chinese texts, so a lookup must add those back.
 func TestLookupAddsChineseTexts(t *testing.T) {
 	s, ids := newServiceWithAnswers(t, "acme")
-	page, err := s.ListDecisions(callerContext(t, "acme", identity.RoleMember), &apiv1.ListDecisionsRequest{TransactionId: "T-1", ThisNode: true})
+	page, err := s.ListDecisions(callerContext(t, "acme", identity.RoleMember), &apiv1.ListDecisionsRequest{TransactionId: "T-1"})
 	if err != nil || len(page.Decisions) != 1 || page.Decisions[0].Answer.Reasons[0].Exit.HowZh == "" {
 		t.Errorf("ListDecisions: %v, %v", page, err)
 	}
-	d, err := s.GetDecision(callerContext(t, "acme", identity.RoleMember), &apiv1.GetDecisionRequest{Id: ids["acme"], ThisNode: true})
+	d, err := s.GetDecision(callerContext(t, "acme", identity.RoleMember), &apiv1.GetDecisionRequest{Id: ids["acme"]})
 	if err != nil || d.Answer.Reasons[0].Exit.HowZh == "" {
 		t.Errorf("GetDecision: %v, %v", d, err)
 	}
@@ -119,7 +126,7 @@ func TestOutcomeWithAPlaceholderIDMatchesNoPayment(t *testing.T) {
 	for _, transactionID := range []string{"null", "0", "000000000000", "T-1"} {
 		outcomes = append(outcomes, &apiv1.PaymentOutcome{TransactionId: transactionID, Result: "confirmed_fraud"})
 	}
-	resp, err := s.ReportOutcomes(callerContext(t, "acme", identity.RoleMember), &apiv1.ReportOutcomesRequest{ThisNode: true, Outcomes: outcomes})
+	resp, err := s.ReportOutcomes(callerContext(t, "acme", identity.RoleMember), &apiv1.ReportOutcomesRequest{Outcomes: outcomes})
 	if err != nil || resp.Results[3].Decisions != 1 {
 		t.Fatal(resp, err)
 	}
@@ -132,11 +139,11 @@ func TestOutcomeWithAPlaceholderIDMatchesNoPayment(t *testing.T) {
 
 func TestDecisionsOffErrorMentionsSetting(t *testing.T) {
 	s := &Service{Env: newEnv()}
-	_, err := s.ListDecisions(callerContext(t, "acme", identity.RoleMember), &apiv1.ListDecisionsRequest{ThisNode: true})
+	_, err := s.ListDecisions(callerContext(t, "acme", identity.RoleMember), &apiv1.ListDecisionsRequest{})
 	if status.Code(err) != codes.FailedPrecondition || !strings.Contains(err.Error(), "set decisions.keep") {
 		t.Error(err)
 	}
-	resp, err := s.ReportOutcomes(callerContext(t, "acme", identity.RoleMember), &apiv1.ReportOutcomesRequest{ThisNode: true, Outcomes: []*apiv1.PaymentOutcome{{TransactionId: "T-1", Result: "approved"}}})
+	resp, err := s.ReportOutcomes(callerContext(t, "acme", identity.RoleMember), &apiv1.ReportOutcomesRequest{Outcomes: []*apiv1.PaymentOutcome{{TransactionId: "T-1", Result: "approved"}}})
 	if err != nil || !strings.Contains(resp.Results[0].Error, "set decisions.keep") {
 		t.Error(resp, err)
 	}

@@ -1,9 +1,9 @@
 package imports
 
 import (
-	"context"
 	"log/slog"
 	"slices"
+	"sync"
 	"testing"
 	"time"
 
@@ -17,7 +17,9 @@ import (
 	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/node/base/config"
 	"github.com/risknet/risknet/node/base/env"
+	"github.com/risknet/risknet/node/base/recordlog"
 	"github.com/risknet/risknet/node/base/shared"
+	"github.com/risknet/risknet/node/history/copies"
 	"github.com/risknet/risknet/node/serving"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
@@ -43,29 +45,10 @@ func (j *fakeJournal) FindPaid(_ risk.Kind, tokens []risk.Token) (indexes []uint
 	return indexes, j.since, true, nil
 }
 
-// testConn is an in-memory connection to another node. If to is nil, the node is down.
-type testConn struct {
-	grpc.ClientConnInterface
-	to *Service
-}
-
-func (c testConn) Invoke(ctx context.Context, _ string, req, reply any, _ ...grpc.CallOption) error {
-	if c.to == nil {
-		return status.Error(codes.Unavailable, "connection refused")
-	}
-	resp, err := c.to.FindPaid(ctx, req.(*apiv1.FindPaidRequest))
-	if err == nil {
-		proto.Merge(reply.(proto.Message), resp)
-	}
-	return err
-}
-
-// testService is the Service on one node of the institution "member". connections holds the
-// institution's other nodes, by name.
+// testService is the Service on one node of the institution "member". The other nodes are down.
 type testService struct {
 	*ledgertest.Ledger
 	*Service
-	connections map[string]testConn
 }
 
 func newTestService(t *testing.T, journal *fakeJournal) *testService {
@@ -76,7 +59,7 @@ func newTestService(t *testing.T, journal *fakeJournal) *testService {
 			t.Fatal(err)
 		}
 	}
-	service := &testService{Ledger: ledgertest.New(t), connections: map[string]testConn{}}
+	service := &testService{Ledger: ledgertest.New(t)}
 	now := func() time.Time { return service.At }
 	checker, err := check.New(check.Config{Now: now})
 	must(err)
@@ -90,10 +73,13 @@ func newTestService(t *testing.T, journal *fakeJournal) *testService {
 	settings := config.Default()
 	settings.Data = t.TempDir()
 	e := &env.Env{Config: &settings, ID: risk.ID{1}, Identity: identity.Identity{Institution: "member"}, Log: slog.New(slog.DiscardHandler), Now: now, Nodes: service.Store.Nodes,
-		Dial: func(to *risk.NodeRecord) (grpc.ClientConnInterface, error) { return service.connections[to.Name], nil }}
+		Dial: func(*risk.NodeRecord) (grpc.ClientConnInterface, error) {
+			return nil, status.Error(codes.Unavailable, "connection refused")
+		}}
 	records := shared.New(e)
 	service.Service, err = New(e, records, journal, service.Store, checker)
 	must(err)
+	service.Copies = copies.New(e)
 	t.Cleanup(func() {
 		for _, err := range []error{records.Close(), service.Store.Close()} {
 			if err != nil {
@@ -111,17 +97,22 @@ func (service *testService) addNode(number byte, name, institution string) {
 
 func testToken(n byte) risk.Token { return risk.Token{15: n} }
 
-func TestFindPaidMergesAllNodes(t *testing.T) {
-	service := newTestService(t, &fakeJournal{tokensInPayments: []risk.Token{testToken(1), testToken(4)}, since: time.UnixMilli(2_000)})
+func TestFindPaidNamesTheSiblingsThatWereNeverCopied(t *testing.T) {
+	service := newTestService(t, &fakeJournal{tokensInPayments: []risk.Token{testToken(1), testToken(3), testToken(4)}, since: time.UnixMilli(1_000)})
 	service.addNode(1, "first", "member")
-	for i, name := range []string{"second", "no-journal", "down"} {
-		service.addNode(byte(i+2), name, "member")
+	service.addNode(2, "down", "member")
+	service.addNode(9, "stranger", "another")
+	log, err := recordlog.Open(t.TempDir(), recordlog.Options{})
+	if err != nil {
+		t.Fatal(err)
 	}
-	service.addNode(9, "stranger", "another") // must not be called
-	service.connections["second"] = testConn{to: newTestService(t, &fakeJournal{tokensInPayments: []risk.Token{testToken(1), testToken(3)}, since: time.UnixMilli(1_000)}).Service}
-	withoutJournal := newTestService(t, nil)
-	withoutJournal.addNode(1, "no-journal", "member")
-	service.connections["no-journal"] = testConn{to: withoutJournal.Service}
+	service.Copies = copies.New(service.Env, copies.Log{Name: "allowed", Log: log})
+	var running sync.WaitGroup
+	running.Go(func() { _ = service.Copies.Run(t.Context()) })
+	t.Cleanup(func() {
+		running.Wait()
+		_ = log.Close()
+	})
 	service.Report(service.Members[0], 1, testToken(4))
 	service.Report(service.Members[1], 1, testToken(3))
 
@@ -132,13 +123,18 @@ func TestFindPaidMergesAllNodes(t *testing.T) {
 	}
 	got, err := service.FindPaid(t.Context(), &apiv1.FindPaidRequest{Kind: "phone", Tokens: tokens, Reporter: service.Members[0].ID.String()})
 	indexesInPayments, unreachableNodes := []uint32{1, 3, 4}, []string{"down"}
-	want := &apiv1.FindPaidResponse{Paid: indexesInPayments, Listed: []uint32{4}, SinceMs: 1_000, Silent: unreachableNodes, WithoutJournal: []string{"no-journal"}}
+	want := &apiv1.FindPaidResponse{Paid: indexesInPayments, Listed: []uint32{4}, SinceMs: 1_000, Silent: unreachableNodes}
 	if err != nil || !proto.Equal(got, want) {
 		t.Errorf("got %v, %v; want %v", got, err, want)
 	}
-	thisNodeOnly := &apiv1.FindPaidRequest{Kind: "phone", Tokens: tokens, Alone: true} // Alone skips the other nodes
-	if got, err := service.FindPaid(t.Context(), thisNodeOnly); err != nil || !slices.Equal(got.Paid, []uint32{1, 4}) {
-		t.Errorf("asking this node only: got %v, %v; want indexes 1 and 4", got, err)
+}
+
+func TestFindPaidNamesANodeWithoutJournal(t *testing.T) {
+	service := newTestService(t, nil)
+	service.addNode(1, "no-journal", "member")
+	got, err := service.FindPaid(t.Context(), &apiv1.FindPaidRequest{Kind: "phone", Tokens: make([]byte, tokenSize)})
+	if want := (&apiv1.FindPaidResponse{WithoutJournal: []string{"no-journal"}}); err != nil || !proto.Equal(got, want) {
+		t.Errorf("got %v, %v; want %v", got, err, want)
 	}
 }
 

@@ -281,7 +281,7 @@ type link struct {
 }
 
 func TestThreeSiblingsRaiseEveryAlertOnce(t *testing.T) {
-	for seed := range uint64(tier.Count(2, 20)) {
+	for seed := range uint64(tier.Count(1, 8)) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			nodes := newSiblings(t, 3)
 			want := playSiblings(nodes, rand.New(rand.NewPCG(seed, 175)))

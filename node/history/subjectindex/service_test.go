@@ -60,9 +60,23 @@ func TestActivityCoversAllNodesOrSaysWhyNot(t *testing.T) {
 	if err := network.Kill("n3"); err != nil {
 		t.Fatal(err)
 	}
+	got = must(clients["n2"].Activity(t.Context(), request))
+	if ids := fmt.Sprint(got.TransactionIds); ids != "[at both at both at n2 at n3]" || len(got.Coverage.Unreachable) > 0 {
+		t.Errorf("got %v; want the payments of n3 from the copy", got)
+	}
 	request.Subject.Tokens[0].Epoch++ // as if the answers were from before a new key
 	got = must(clients["n2"].Activity(t.Context(), request))
-	if !slices.Equal(got.Coverage.Unreachable, []string{"n3"}) || got.Coverage.SearchedFromMs == 0 || len(got.Newest) != 2 {
-		t.Errorf("got %v; want n3 and the other key named", got)
+	if got.Coverage.SearchedFromMs == 0 || len(got.Newest) != 4 {
+		t.Errorf("got %v; want the other key named", got)
+	}
+
+	if err := errors.Join(network.Kill("n2"), network.Start("n2"), network.AwaitReady(t.Context(), "n2")); err != nil {
+		t.Fatal(err)
+	}
+	restarted := must(network.Client("member-1", "n2"))
+	defer restarted.Close()
+	got = must(restarted.Activity(t.Context(), request))
+	if !slices.Equal(got.Coverage.Unreachable, []string{"n3"}) || len(got.Newest) != 4 {
+		t.Errorf("got %v; want n3 named, because it has not answered since the start", got)
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/risknet/risknet/node/base/config"
 	"github.com/risknet/risknet/node/base/env"
 	"github.com/risknet/risknet/node/history/answers"
+	"github.com/risknet/risknet/node/history/copies"
 	"github.com/risknet/risknet/node/serving/decisions"
 	"github.com/risknet/risknet/risk"
 )
@@ -49,7 +50,7 @@ func newRefusalTestNode(t *testing.T) *refusalTestNode {
 		t.Fatal(err)
 	}
 	archive := decisions.NewArchive(node.logs, "n1", func() int64 { return node.now.UnixMilli() }, func(string) bool { return false })
-	node.service = NewService(e, &answers.Service{Env: e, Archive: archive}, checker, node)
+	node.service = NewService(e, &answers.Service{Env: e, Archive: archive, Copies: copies.New(e)}, checker, node)
 	runErr := make(chan error)
 	go func() { runErr <- node.service.Run(t.Context()) }()
 	t.Cleanup(func() { _ = errors.Join(<-runErr, node.logs.Close()) })

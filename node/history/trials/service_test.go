@@ -22,6 +22,7 @@ import (
 	"github.com/risknet/risknet/node/base/config"
 	"github.com/risknet/risknet/node/base/env"
 	"github.com/risknet/risknet/node/history/answers"
+	"github.com/risknet/risknet/node/history/copies"
 	"github.com/risknet/risknet/node/serving/decisions"
 	"github.com/risknet/risknet/risk"
 )
@@ -69,7 +70,7 @@ func newMemberNode(t *testing.T) *memberNode {
 		t.Fatal(err)
 	}
 	archive := decisions.NewArchive(logs, "n1", func() int64 { return node.now.UnixMilli() }, nil)
-	node.service = NewService(environment, &answers.Service{Env: environment, Archive: archive}, checker, node)
+	node.service = NewService(environment, &answers.Service{Env: environment, Archive: archive, Copies: copies.New(environment)}, checker, node)
 	for i := range 400 {
 		atMillis := node.now.UnixMilli() - int64(i)
 		id, _ := decisions.ParseID(fmt.Sprintf("%012x%08x%012x", atMillis, 1, i))
@@ -255,15 +256,18 @@ func TestSecondTrialIsRefusedAsBusy(t *testing.T) {
 	}
 }
 
-// The error must point to the unreachable node, which may hold the decisions. Otherwise operators
-// would needlessly enable recording on this node.
-func TestErrorMentionsUnreachableNode(t *testing.T) {
-	disabled := newMissing("n2", missingReason(answers.ErrDecisionsOff))
-	if err := noResultError([]*apiv1.Missing{disabled}); err != answers.ErrDecisionsOff {
-		t.Error(err)
-	}
-	err := noResultError([]*apiv1.Missing{disabled, {Name: "n3", Why: "cannot be reached"}})
-	if status.Code(err) != codes.FailedPrecondition || !strings.Contains(err.Error(), "n3 returned no result: cannot be reached") {
-		t.Error(err)
+// A node without decisions copies none, so it must not return an empty result.
+func TestNodeWithoutDecisionsRefusesTrials(t *testing.T) {
+	node := newMemberNode(t)
+	node.service.answers.Archive = nil
+	ctx := callerContext(t, "acme", identity.RoleMember)
+	_, trialErr := node.service.TryRules(ctx, &apiv1.TryRulesRequest{Source: []byte(denyAllRules)})
+	_, ownErr := node.service.TryRules(ctx, &apiv1.TryRulesRequest{Source: []byte(denyAllRules), Own: true})
+	_, hitsErr := node.service.CountHits(ctx, &apiv1.CountHitsRequest{})
+	_, refusalsErr := node.service.CountRefusals(ctx, &apiv1.CountRefusalsRequest{})
+	for _, err := range []error{trialErr, ownErr, hitsErr, refusalsErr} {
+		if status.Code(err) != codes.FailedPrecondition || !strings.Contains(err.Error(), "set decisions.keep") {
+			t.Error(err)
+		}
 	}
 }
