@@ -247,7 +247,7 @@ func (n *network) check(node int, batch []*payment, requests []*apiv1.CheckReque
 }
 
 func (n *network) reportOutcomes(node int, batch []*payment) {
-	request := &apiv1.ReportOutcomesRequest{ThisNode: true}
+	request := &apiv1.ReportOutcomesRequest{}
 	for _, p := range batch {
 		p.results = []string{"approved"}
 		if p.amount%10 < 3 && p.score >= 900 {
