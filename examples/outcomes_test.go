@@ -101,6 +101,24 @@ func TestLibrariesRecordAListOfOutcomes(t *testing.T) {
 	})
 }
 
+func TestLibrariesSoonTakeADeclinePastAPausedNode(t *testing.T) {
+	n := startSuite(t, "30s")
+	for _, d := range n.startDrivers("enforce", n.ownNodes())[:2] {
+		d.settle(t, goodMerchant, allowed)
+		rows := outcomeRows(d.name, 3, "declined", "ok")
+		d.sendRows(t, "checks", rows)
+		n.runAs("member-1", "--endpoint", n.nodes[2].API, "decision", "list") // makes n3 fetch the checks
+		n.testnet("pause", "n2")
+		start := time.Now()
+		d.wantOutcomes(t, rows)
+		if waited := time.Since(start); waited > 4*time.Second {
+			t.Errorf("%s: the declines took %s", d.name, waited)
+		}
+		n.testnet("resume", "n2")
+		n.wantOutcomeStored(t, rows[2].id, "declined")
+	}
+}
+
 func TestLibrariesResendADeclineWithoutUndoingItsRetry(t *testing.T) {
 	n := startSuite(t, "30s")
 	all := n.startDrivers("enforce", n.ownNodes())[:2]

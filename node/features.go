@@ -158,6 +158,7 @@ func (n *Node) openFeatures() (err error) {
 	}
 	f.imports.Copies = f.answers.Copies
 	f.answers.OnUnmatched, f.answers.LostAt = f.inbox.NoteUnmatchedOutcome, f.losses.LostAt
+	f.answers.RequireCaller = func(ctx context.Context) error { return n.features.checkService().RequireCaller(ctx) }
 	f.answers.AwaitCounters = func(ctx context.Context) error { return waitForRecount(ctx, n.checker) }
 	if err = f.followTokenKeys(n.store, n.checker, n.ready); err != nil {
 		return err

@@ -30,7 +30,7 @@ func (s *Service) Answer(ctx context.Context, req *apiv1.CheckRequest, caller id
 	}
 	scratch := s.takeScratch(caller)
 	defer s.releaseScratch(scratch)
-	if err := s.shedder.requireCaller(ctx, s.shedder.clock()); err != nil {
+	if err := s.RequireCaller(ctx); err != nil {
 		return nil, err
 	}
 	response := &reply{}
@@ -221,7 +221,7 @@ func (s *Service) waitForMinSize(ctx context.Context, scratch *checkScratch) err
 	if err != nil {
 		return err
 	}
-	return s.shedder.requireCaller(ctx, s.shedder.clock())
+	return s.RequireCaller(ctx)
 }
 
 // AwaitSize waits until the checker has applied at least size ledger entries. It returns an error

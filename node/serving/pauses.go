@@ -60,10 +60,15 @@ func (p *pauseDetector) pauseBefore(now int64) time.Duration {
 	return time.Duration(now - last)
 }
 
-// requireCaller returns an error if the caller has given up. Its check must then be neither counted nor recorded: the
-// payment may have been declined at another node meanwhile, and the check would look like a retry.
-//
-// Read now after the check has got its timestamp, so that no pause goes unnoticed between the two.
+// RequireCaller returns an error if the caller has given up. Its request must then be neither counted nor recorded,
+// because the payment may have gone on at another node: a late check would look like a retry, and a late decline would
+// land on one.
+func (s *Service) RequireCaller(ctx context.Context) error {
+	return s.shedder.requireCaller(ctx, s.shedder.clock())
+}
+
+// requireCaller implements [Service.RequireCaller]. Read now after the check has got its timestamp, so that no pause
+// goes unnoticed between the two.
 //
 // The socket is examined only after a pause. That costs a system call, and a caller that has closed only its sending
 // side looks like one that has left.

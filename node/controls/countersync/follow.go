@@ -177,9 +177,11 @@ func (f *follower) run(ctx context.Context) {
 		env.Pause(ctx, batchPause)
 	}
 	for ctx.Err() == nil {
+		began := time.Now()
 		if err := f.follow(ctx); !errors.Is(err, io.EOF) && ctx.Err() == nil {
 			f.handleFailure(err)
-			env.Pause(ctx, retryPause)
+			// After a pause of this process, its callers are about to return, so a long call is repeated at once.
+			env.Pause(ctx, retryPause-time.Since(began))
 		}
 	}
 }

@@ -40,6 +40,8 @@ type Service struct {
 	// These may be nil, and must be set before Run.
 	// AwaitCounters waits until the velocity counters have all stored checks.
 	AwaitCounters func(context.Context) error
+	// RequireCaller returns an error if the caller has given up during a pause of this process.
+	RequireCaller func(context.Context) error
 	// OnUnmatched is told of an outcome that has waited, and fits no payment. The transaction id of a guest is empty.
 	OnUnmatched func(transactionID string) error
 	// LostAt returns when the node has started without its data, or zero.

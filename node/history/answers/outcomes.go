@@ -54,6 +54,11 @@ func (s *Service) ReportOutcomes(ctx context.Context, req *apiv1.ReportOutcomesR
 		}
 		return response, nil
 	}
+	if s.RequireCaller != nil {
+		if err := s.RequireCaller(ctx); err != nil {
+			return nil, err
+		}
+	}
 	results, err := s.Archive.Report(ctx, req.Outcomes, institution)
 	if err != nil {
 		return nil, LookupError(err)

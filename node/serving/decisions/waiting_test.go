@@ -98,6 +98,16 @@ func TestDoubtfulOutcomeWaitsForASilentSibling(t *testing.T) {
 	}
 }
 
+// The limit would stay open for as long as the approval waits.
+func TestApprovalOfARetryDoesNotWaitAfterALateDecline(t *testing.T) {
+	_, n2 := newSiblings(t)
+	n2.at(10).check()
+	retry := n2.at(3010).check()
+	n2.at(5000).mustStore(of42("declined"), 2)
+	n2.at(5010).mustStore(of42("approved"), 2)
+	n2.expectResults(t, retry, "declined approved")
+}
+
 func TestWaitingOutcomeWithoutAPaymentIsUnmatchedOnce(t *testing.T) {
 	n1, n2 := newSiblings(t)
 	lost := n1.at(10).check()

@@ -81,7 +81,8 @@ class OutcomeSender:
                 self._fail_or_split(batch, error)
 
     def _call(self, batch: Sequence[_Item]) -> None:
-        results = self._nodes.call(_request(batch)).get("results", ())
+        # Until a decline is recorded, its amount counts against the payer's limits.
+        results = self._nodes.call(_request(batch), is_urgent=batch[0].limit == _MAX_AUTHORIZATIONS).get("results", ())
         if len(results) != len(batch):
             raise RisknetError(f"the node returned {len(results)} results for {len(batch)} outcomes")
         crowded = []  # their ids match more decisions than one request may read

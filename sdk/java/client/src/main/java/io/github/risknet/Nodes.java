@@ -17,6 +17,7 @@ import java.util.stream.IntStream;
 /** The configured nodes, and what all checks share. */
 final class Nodes {
   static final Duration CALL_TIMEOUT = Duration.ofSeconds(5);
+  private static final Duration URGENT_TIMEOUT = Duration.ofSeconds(1);
   /** A check at a second node costs as much as twenty answers earn. */
   static final int HEDGE = 20;
   private static final int MAX_BUDGET = 32 * HEDGE;
@@ -75,12 +76,22 @@ final class Nodes {
     return budget.getAndUpdate(left -> left >= HEDGE ? left - HEDGE : left) >= HEDGE;
   }
 
-  /** Sends a call other than a check to one node after the other. */
   JsonObject call(Request request) {
+    return call(request, false);
+  }
+
+  /**
+   * Sends a call other than a check to one node after the other. An urgent one moves on soon to a
+   * ready node.
+   */
+  JsonObject call(Request request, boolean isUrgent) {
     List<String> problems = new ArrayList<>();
-    for (Node node : inOrder()) {
+    Deque<Node> nodes = inOrder();
+    while (!nodes.isEmpty()) {
+      Node node = nodes.remove();
+      boolean canMoveOn = isUrgent && !nodes.isEmpty() && nodes.peek().state() == NodeState.READY;
       try {
-        return node.pool.call(request, CALL_TIMEOUT);
+        return node.pool.call(request, canMoveOn ? URGENT_TIMEOUT : CALL_TIMEOUT);
       } catch (RisknetException e) {
         if (e.isRefusal()) {
           throw e;

@@ -102,7 +102,9 @@ final class OutcomeSender {
   }
 
   private void call(List<Item> batch) {
-    List<JsonObject> results = Json.objects(nodes.call(request(batch)), "results");
+    // Until a decline is recorded, its amount counts against the payer's limits.
+    JsonObject answer = nodes.call(request(batch), !batch.getFirst().isFinding());
+    List<JsonObject> results = Json.objects(answer, "results");
     if (results.size() != batch.size()) {
       throw RisknetException.unavailable(
           "the node returned " + results.size() + " results for " + batch.size() + " outcomes");
