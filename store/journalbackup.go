@@ -38,8 +38,9 @@ type JournalChunk struct {
 // journalChunkRecords is the range of numbers in one chunk.
 const journalChunkRecords = 1 << 14
 
-// The chunk forgottenChunk has one record without a value, whose number is [Journal.Forgotten].
-const forgottenChunk, prefixForgotten = "forgotten-0", 'f'
+// The chunk forgottenChunk has one record, whose number is [Journal.Forgotten]. Its value has the two times of
+// [Journal.WatchedSince], in 8 bytes each. Before protocol 14, it had no value.
+const forgottenChunk, prefixForgotten, watchedSinceBytes = "forgotten-0", 'f', 16
 
 // Chunks returns the chunks of all notes and alerts, oldest first.
 func (j *Journal) Chunks() (chunks []JournalChunk, err error) {
@@ -76,7 +77,9 @@ func (j *Journal) Chunks() (chunks []JournalChunk, err error) {
 // WriteSince writes the records that have changed after a version of the journal.
 func (c *JournalChunk) WriteSince(w io.Writer, version uint64) error {
 	if c.prefix == prefixForgotten {
-		_, err := w.Write(append(numberedKey(c.prefix, c.from), 0))
+		own, copies := c.journal.WatchedSince()
+		record := binary.BigEndian.AppendUint64(append(numberedKey(c.prefix, c.from), watchedSinceBytes), uint64(own))
+		_, err := w.Write(binary.BigEndian.AppendUint64(record, uint64(copies)))
 		return err
 	}
 	var data []byte // w may be slow, and must not keep the journal from closing
@@ -279,8 +282,11 @@ func (m *journalMerge) mergeAlerts() error {
 		Forgotten: local.Forgotten,
 		Cursor:    0, // the restored checks must be examined
 	}
-	for forgotten := range m.saved("forgotten") {
+	for forgotten, times := range m.saved("forgotten") {
 		counts.Forgotten = int64(forgotten)
+		if len(times) == watchedSinceBytes {
+			counts.OwnSince, counts.CopiesSince = int64(binary.BigEndian.Uint64(times)), int64(binary.BigEndian.Uint64(times[8:]))
+		}
 	}
 	restored := maps.Collect(m.saved("alerts"))
 	maps.Insert(restored, m.stored(prefixRestoredAlert))

@@ -29,6 +29,8 @@ func TestRestoredJournalKeepsCursorsAndExpires(t *testing.T) {
 		require(j.publishAlerts())
 	}
 	lost, version := open("lost"), uint64(0)
+	require(lost.BeginWatching(3, 5))
+	require(lost.Forget(1))
 	for _, at := range []int64{10, 500, 600} { // each backup continues the last one
 		add(lost, at)
 		chunks, err := lost.Chunks()
@@ -64,6 +66,9 @@ func TestRestoredJournalKeepsCursorsAndExpires(t *testing.T) {
 		j = open("new")
 		expect(0, 3, 101, 102, 1<<50)
 		expect(101, 3, 102, 1<<50)
+		if own, copies := j.WatchedSince(); own != 3 || copies != 5 {
+			t.Errorf("the journal watches since %d and %d, and would miss the alerts since the backup", own, copies)
+		}
 	}
 	require(j.Write(nil, 550+keep))
 	expect(0, 2, 102, 1<<50)

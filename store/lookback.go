@@ -82,6 +82,8 @@ type Alert struct {
 	Token risk.Token `json:",omitzero"` // token under which the subject is listed
 	// WasDenied is set if the check kept the payment from going through.
 	WasDenied bool `json:",omitempty"`
+	// MayRepeat means that the node may have raised this alert before it lost its disk and was restored.
+	MayRepeat bool `json:"-"`
 
 	// The following fields are for PaymentCanGoOn.
 	RulesChange  string `json:",omitempty"` // id of the rule change; the same on all nodes
@@ -289,6 +291,7 @@ func (j *Journal) Alerts(after uint64, limit int) (list []Alert, lost uint64, er
 				lost++
 				continue
 			}
+			a.MayRepeat = a.CheckedAt < c.RestoredAt
 			list = append(list, *a)
 		}
 		return nil

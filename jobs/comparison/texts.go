@@ -23,7 +23,7 @@ func (r *Result) Warnings(formatTime func(int64) string) (texts []i18n.Text) {
 			strings.Join(r.Unreachable, ", ")))
 	}
 	for _, m := range r.Missing {
-		texts = append(texts, i18n.Textf("Note: %s.", stored.DescribeMissing(m, formatTime)))
+		texts = append(texts, stored.DescribeMissing(m, formatTime))
 	}
 	if r.CompleteFromMs != 0 {
 		texts = append(texts, i18n.Textf("Decisions from before %s were deleted. Nodes often delete allow decisions first, so the stop rates may be too high. Start the period after that time.",

@@ -66,7 +66,6 @@ func TestFeedGivesOnlyTheRecordsOfOneNode(t *testing.T) {
 		"":   {"n2 " + second, "outcome " + first},
 		"n2": {"n2 " + second, "outcome " + first},
 		"n1": {"n1 " + first},
-		"n3": nil,
 	} {
 		page := n2.readOrigin(origin, "")
 		if got := describe(page); !slices.Equal(got, want) || !slices.Equal(page.Origins, []string{"n1"}) || origin != "" && page.Node != origin {
@@ -76,6 +75,9 @@ func TestFeedGivesOnlyTheRecordsOfOneNode(t *testing.T) {
 	_, err := n2.ReadFeed(t.Context(), &apiv1.ReadFeedRequest{Origin: "n1", Cursor: n2.read("").Cursor})
 	if status.Code(err) != codes.InvalidArgument {
 		t.Errorf("the cursor of n2 for the records of n1: got %v", err)
+	}
+	if _, err := n2.ReadFeed(t.Context(), &apiv1.ReadFeedRequest{Origin: "n9"}); status.Code(err) != codes.NotFound {
+		t.Errorf("an unknown origin: got %v", err)
 	}
 }
 
@@ -90,7 +92,7 @@ func TestUnfinishedCopyIsNotServed(t *testing.T) {
 	} {
 		n := newNode(t, 0)
 		*n.siblings = c.siblings
-		if page, err := n.ReadFeed(t.Context(), &apiv1.ReadFeedRequest{Origin: "n2"}); status.Code(err) != c.want {
+		if page, err := n.ReadFeed(t.Context(), &apiv1.ReadFeedRequest{Origin: "n3"}); status.Code(err) != c.want {
 			t.Errorf("%s: got %v, %v", name, page, err)
 		}
 		if page := n.read(""); (page.CompleteUntilMs == 0) != c.siblings.isStarting {

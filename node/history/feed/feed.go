@@ -74,9 +74,8 @@ func (s *Service) ReadFeed(ctx context.Context, req *apiv1.ReadFeedRequest) (*ap
 	if err != nil {
 		return nil, rpcerror.From(err, problem.Invalid)
 	}
-	isUnfinished := func(c *apiv1.HistoryCopy) bool { return c.MissingBytes > 0 && !c.Silent }
-	if node != s.env.Config.Name && (s.copies.IsStarting() || slices.ContainsFunc(s.copies.Status(), isUnfinished)) {
-		return nil, errCopying
+	if err := s.requireCopy(node, req.Cursor != ""); err != nil {
+		return nil, err
 	}
 	select {
 	case s.slot <- struct{}{}:
@@ -111,6 +110,23 @@ func (s *Service) ReadFeed(ctx context.Context, req *apiv1.ReadFeedRequest) (*ap
 	}
 	response.Cursor = place.encode(node)
 	return p.finish(), nil
+}
+
+// requireCopy returns an error if the feed cannot serve an origin. A cursor proves that the origin has existed, even if
+// its records have expired since.
+func (s *Service) requireCopy(origin string, hasCursor bool) error {
+	if origin == s.env.Config.Name {
+		return nil
+	}
+	siblings := s.copies.Status()
+	if s.copies.IsStarting() || slices.ContainsFunc(siblings, func(c *apiv1.HistoryCopy) bool { return c.MissingBytes > 0 && !c.Silent }) {
+		return errCopying
+	}
+	isSibling := slices.ContainsFunc(siblings, func(c *apiv1.HistoryCopy) bool { return c.Node == origin })
+	if !hasCursor && !isSibling && !slices.Contains(s.archive.Origins(), origin) {
+		return rpcerror.Errorf(problem.NotFound, "origin: this node has no records of %q; omit it, and choose among the response's origins", origin)
+	}
+	return nil
 }
 
 func (s *Service) readLogs(ctx context.Context, p *page, place *cursor) error {

@@ -19,7 +19,7 @@ func blockedPaymentEvents(view *check.View, alerts []store.Alert) (events []even
 		}
 		// Each node raises the alert at its own time, but all have the same time for the block.
 		id := importPaymentsEntryID("private", cmp.Or(view.OwnBlockSince(check.Key{Kind: alert.Kind, Token: alert.Token}, alert.At), alert.At))
-		events = append(events, event{id: id, payments: 1, change: func(e *apiv1.InboxEntry) bool {
+		events = append(events, event{id: id, payments: 1, mayRepeat: alert.MayRepeat, change: func(e *apiv1.InboxEntry) bool {
 			if e.State == StateDone {
 				e.Payments = 0
 			}

@@ -168,7 +168,8 @@ type event struct {
 	// ledgerRange is the part of the ledger that caused the event. It is zero if the event does not
 	// come from the ledger. The event is skipped if its entry already reflects that part.
 	ledgerRange
-	payments uint32 // number of payments that this event adds to the entry
+	payments  uint32 // number of payments that this event adds to the entry
+	mayRepeat bool   // see [store.Alert.MayRepeat]
 }
 
 // Put applies change to the entry with the given id. If change returns true, the entry needs a
@@ -217,6 +218,9 @@ func (b *Box) changedRecords(events []event) (records []shared.Record, openedIDs
 		previousEntry := b.entries[event.id]
 		if previousEntry != nil && event.ledgerRange != (ledgerRange{}) && previousEntry.ledgerSize > event.sizeBefore {
 			continue
+		}
+		if event.mayRepeat && event.payments > 0 && b.isLevelWithSiblings(event.id, newPayments[event.id]) {
+			continue // the siblings have returned this node's earlier count, which includes the payment
 		}
 		newPayments[event.id] += event.payments
 		if _, highest := b.countPayments(event.id); previousEntry != nil && event.payments > 0 && b.foundHere(event.id)+newPayments[event.id] <= highest {

@@ -208,7 +208,7 @@ func isHandled(e *apiv1.InboxEntry) bool { return e.Acted || e.State != StateNew
 // if p was already counted. inImportEntry is true for an import's shared entry, and false for a
 // payee's entry.
 func (p passedPayment) newEvent(id string, paymentCount uint32, inImportEntry bool) event {
-	return event{id: id, payments: paymentCount, change: func(e *apiv1.InboxEntry) bool {
+	return event{id: id, payments: paymentCount, mayRepeat: p.MayRepeat, change: func(e *apiv1.InboxEntry) bool {
 		if paymentCount == 0 && p.What == store.Listed && e.What == "payments_passed" && slices.Contains(e.Listings, p.Listing.String()) {
 			return false
 		}

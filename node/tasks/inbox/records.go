@@ -95,6 +95,17 @@ func (b *Box) countPayments(id string) (earlier, highest uint32) {
 // foundHere returns how many of an entry's payments this node has found.
 func (b *Box) foundHere(id string) uint32 { return b.paymentsByNode[id][b.node+ofAllNodes] }
 
+// isLevelWithSiblings reports whether siblings have found payments of an entry, and this node has as many.
+func (b *Box) isLevelWithSiblings(id string, added uint32) bool {
+	var highest uint32
+	for node, n := range b.paymentsByNode[id] {
+		if node != b.node+ofAllNodes && strings.HasSuffix(node, ofAllNodes) {
+			highest = max(highest, n)
+		}
+	}
+	return highest > 0 && b.foundHere(id)+added >= highest
+}
+
 func (b *Box) entryRecord(stored *storedEntry) shared.Record {
 	return shared.Record{ID: stored.entry.Id, Value: encode(&apiv1.InboxRecord{Entry: stored.entry, Size: stored.ledgerSize, Payments: stored.paymentsBeforeReset}), EndsAt: b.now().UnixMilli() + retentionMillis(stored.entry)}
 }

@@ -15,7 +15,7 @@ func releasedPaymentEvents(alerts []store.Alert) (events []event) {
 			continue
 		}
 		// change returns true to flag the entry for a person's attention.
-		events = append(events, event{id: "payments-" + alert.RulesChange, payments: 1, change: func(e *apiv1.InboxEntry) bool {
+		events = append(events, event{id: "payments-" + alert.RulesChange, payments: 1, mayRepeat: alert.MayRepeat, change: func(e *apiv1.InboxEntry) bool {
 			if e.State == StateDone {
 				e.Payments = 0
 			}

@@ -57,6 +57,25 @@ func TestPaymentThatBothNodesFindCountsOnce(t *testing.T) {
 	}
 }
 
+func TestAlertsThatARestoredNodeRaisesAgainCountOnce(t *testing.T) {
+	n1, n2, listing := newSiblingInboxes(t)
+	for _, inbox := range []*testInbox{n1, n2} {
+		inbox.addPaymentAlerts(store.Listed, listing, risk.Deny, "T-1", "T-2")
+	}
+	exchange(n1, n2)
+	restored := newTestInbox(t, acquirerID)
+	restored.Report(restored.Members[0], 2, phoneToken(0))
+	exchange(restored, n2)
+	for _, alert := range n1.alerts {
+		alert.MayRepeat = true
+		restored.alerts = append(restored.alerts, alert)
+	}
+	requireNoError(t, restored.updateEntries(t.Context()))
+	restored.wantPaymentsEntry("payments_passed new, 2 payments, 3.0 of [3.0]")
+	restored.addPaymentAlerts(store.Listed, listing, risk.Deny, "T-3")
+	restored.wantPaymentsEntry("payments_passed new, 3 payments, 3.0 of [3.0]")
+}
+
 func TestNodeThatReturnsReopensAnEntryOnlyForANewPayment(t *testing.T) {
 	n1, n2, listing := newSiblingInboxes(t)
 	n1.addPaymentAlerts(store.Listed, listing, risk.Deny, "T-1", "T-2")

@@ -108,7 +108,7 @@ domain listed at that time had the same number of parts (example.com has two).
 Nodes delete old decisions, often starting with the "allow" decisions. If your search reaches back
 to deleted decisions, the output says how far back the stored decisions go.
 
-JSON: {"decisions":[…],"next","left_out","unreachable","kept_from","allowed_from",
+JSON: {"decisions":[…],"next","left_out","unreachable","missing","kept_from","allowed_from",
 "advised_from"}. "next" is the value for --after. With -o ndjson, it goes to standard error.`,
 		Example: "  risknet decision list --since 10:00 --advice deny\n  risknet decision list --since 7d --subject payee.merchant=0102/M-100 --outcome charged_back -o json",
 		Args:    cobra.NoArgs,

@@ -383,7 +383,7 @@ func printOutcomes(w io.Writer, out *outcomesJSON) {
 		cli.Printf(w, "recorded without a stored decision: %s\n", cli.FormatCount(out.WithoutDecision))
 	}
 	if out.Waiting > 0 {
-		cli.Printf(w, "waiting for the decisions of another of your nodes: %s\n", cli.FormatCount(out.Waiting))
+		cli.Printf(w, "not in effect until another of your nodes answers: %s (to apply a finding now, resend it with its payee or its decision id)\n", cli.FormatCount(out.Waiting))
 	}
 }
 

@@ -148,7 +148,7 @@ func restoreBackup(cmd *cobra.Command, configFile, path string, options node.Res
 		})
 		out.setOwnData(manifest)
 		if manifest.Node != cfg.Name {
-			out.setLacks(i18n.Textf("decisions, alerts, habits and payers: only a node named %s can restore them", manifest.Node))
+			out.setLacks(i18n.Textf("alerts, habits and payers: only a node named %s can restore them", manifest.Node))
 		}
 	}
 	if err := out.emit(cmd, "restored"); err != nil {
