@@ -173,6 +173,13 @@ func (l *Log) Origins() (names []string) {
 	return names
 }
 
+// HasWrittenSince reports whether the open segment has a record from a time on.
+func (l *Log) HasWrittenSince(timeMillis int64) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.index.records > 0 && l.index.newest >= timeMillis
+}
+
 // NewestOf returns the time of the newest copied record from an origin, or zero.
 func (l *Log) NewestOf(origin string) int64 {
 	l.mu.Lock()

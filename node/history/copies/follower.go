@@ -12,6 +12,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/sys/cores"
 	"github.com/risknet/risknet/node/base/recordlog"
 	"github.com/risknet/risknet/node/base/siblings"
 	"github.com/risknet/risknet/risk"
@@ -98,7 +99,7 @@ func (f *follower) run(ctx context.Context) {
 		switch {
 		case err != nil:
 		case next.Bytes+next.OldBytes > 0:
-			wait = time.Since(answered) // leaves half of a core to checks
+			wait = f.pauseForChecks(time.Since(answered))
 		case !isGivenBack:
 			for _, log := range f.logs {
 				log.NoteGivenBack(resp.FollowedSinceMs)
@@ -115,6 +116,16 @@ func (f *follower) run(ctx context.Context) {
 		case <-ctx.Done():
 		}
 	}
+}
+
+// pauseForChecks returns the pause after some work on a backlog. A node that answers checks leaves them half of a core.
+func (f *follower) pauseForChecks(work time.Duration) time.Duration {
+	cores.NoteWork()
+	recently := f.env.Now().Add(-time.Second).UnixMilli()
+	if slices.ContainsFunc(f.logs, func(log Log) bool { return log.HasWrittenSince(recently) }) {
+		return work
+	}
+	return 0
 }
 
 func hasData(resp *apiv1.CopyLogsResponse) bool {
