@@ -58,8 +58,8 @@ func TestDecisionListWarnsWhenIncomplete(t *testing.T) {
 	node := &fakeNode{fakeRiskData: fakeRiskData{pastDecisions: pastDecisions("T-1")}}
 	node.pastDecisions.Unreachable, node.pastDecisions.LeftOut, node.pastDecisions.Next = []string{"n3"}, 7, "older"
 	web := openConsole(t, node, "")
-	wantTexts(t, web.get(200, "decisions?advice=deny"), "n3 is unreachable", "were not stored: 7", "decisions?advice=deny&amp;after=older", "decisions.csv?advice=deny")
-	wantTexts(t, web.get(400, "decisions.csv"), "n3 is unreachable")
+	wantTexts(t, web.get(200, "decisions?advice=deny"), "Not all decisions of n3 have been copied", "were not stored: 7", "decisions?advice=deny&amp;after=older", "decisions.csv?advice=deny")
+	wantTexts(t, web.get(400, "decisions.csv"), "Not all decisions of n3 have been copied")
 }
 
 func TestDecisionPageShowsFacts(t *testing.T) {
