@@ -114,6 +114,7 @@ func switchAtRandom(t *testing.T, random *rand.Rand) {
 	var got, want []string
 	var cursor string
 	readAt := func(n *testNode) {
+		sibling.siblings.status = []*apiv1.HistoryCopy{{Node: "n1"}} // a restart clears it
 		page := n.readOrigin("n1", cursor)
 		got, cursor = append(got, describe(page)...), page.Cursor
 	}

@@ -82,7 +82,8 @@ class OutcomeSender:
 
     def _call(self, batch: Sequence[_Item]) -> None:
         # Until a decline is recorded, its amount counts against the payer's limits.
-        results = self._nodes.call(_request(batch), is_urgent=batch[0].limit == _MAX_AUTHORIZATIONS).get("results", ())
+        is_urgent = batch[0].limit == _MAX_AUTHORIZATIONS
+        results = self._nodes.call(_request(batch), is_urgent=is_urgent).get("results", ())
         if len(results) != len(batch):
             raise RisknetError(f"the node returned {len(results)} results for {len(batch)} outcomes")
         crowded = []  # their ids match more decisions than one request may read
