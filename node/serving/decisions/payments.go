@@ -119,7 +119,7 @@ func (a *Archive) searchTransaction(ctx context.Context, sought soughtOrder, pay
 		isComplete, err = s.findAtPayees(ctx, payees)
 	}
 	// A check may name its payee in another way. Only a search of all answers finds it, if they are not too many.
-	if err == nil && !(isComplete && (sought.mayLag || hasPayee(s.found, payees))) {
+	if isSettled := isComplete && (sought.mayLag || hasPayee(s.found, payees)); err == nil && !isSettled {
 		all, hasAll := &search{Filter: f, archive: a, logs: s.logs, skipsFacts: true}, false
 		if hasAll, err = all.findByTransactionID(ctx); hasAll {
 			s, isComplete = all, true
