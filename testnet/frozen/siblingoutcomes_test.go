@@ -11,7 +11,7 @@ import (
 	"github.com/risknet/risknet/internal/testkit/await"
 )
 
-func TestOutcomesReachOnePaymentAtAReleasedSibling(t *testing.T) {
+func TestOutcomesWaitUntilTheSiblingIsUpgraded(t *testing.T) {
 	t.Parallel()
 	oldProgram, newProgram := upgradePrograms(t)
 	n := startSiblings(t, oldProgram)
@@ -50,7 +50,11 @@ func TestOutcomesReachOnePaymentAtAReleasedSibling(t *testing.T) {
 	wantLeft("100000")
 
 	pay(old, "two-cards", "30000", firstCard)
+	pay(old, "waits", "5000", firstCard)
 	report("two-cards", "approved")
+	report("waits", "declined")
+	wantLeft("65000")
+	n.restartNode(old, newProgram)
 	wantLeft("70000")
 	pay(upgraded, "two-cards", "30000", secondCard)
 	wantLeft("40000")
@@ -79,7 +83,7 @@ func TestOutcomesReachOnePaymentAtAReleasedSibling(t *testing.T) {
 	wantLeft("0")
 }
 
-func TestFindingsWorkBesideAReleasedSibling(t *testing.T) {
+func TestBothNodesHaveAllFindingsAfterTheUpgrade(t *testing.T) {
 	t.Parallel()
 	oldProgram, newProgram := upgradePrograms(t)
 	n := startSiblings(t, oldProgram)
@@ -97,6 +101,7 @@ func TestFindingsWorkBesideAReleasedSibling(t *testing.T) {
 
 	date := time.Now().AddDate(0, 0, -60).Format(time.DateOnly)
 	runAt(upgraded, "decision outcome confirmed_fraud --transaction late --transaction-date "+date+parties, "")
+	n.restartNode(old, newProgram)
 	for _, id := range []string{"before", "late"} {
 		listed := fmt.Sprintf(`"transaction_id":%q`, id)
 		runAt(old, "decision list --since 90d --outcome confirmed_fraud", listed)
