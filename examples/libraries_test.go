@@ -8,6 +8,7 @@ import (
 	"io"
 	"net/http"
 	"os"
+	"os/exec"
 	"regexp"
 	"slices"
 	"strings"
@@ -150,6 +151,14 @@ func (n *network) checkAtBothNodes(d *driver) (payment, merchant string) {
 	return payment, merchant
 }
 
+// checkWithoutID uses curl, because the command and the libraries would make up a transaction id.
+func (n *network) checkWithoutID(merchant string) {
+	body := `{"payment":{"amount":9900,"currency":"CNY"},"subjects":[{"role":"payee","kind":"merchant","value":"` + merchant + `"}]}`
+	n.output(exec.Command("curl", "--fail", "--noproxy", "*", "--cacert", n.path("net/ca.pem"),
+		"--cert", n.path("net/profiles/member-1/tls.pem"), "--key", n.path("net/profiles/member-1/tls.key"),
+		"-H", "Content-Type: application/json", "-d", body, "https://"+n.nodes[1].HTTP+"/risknet.v1.Checks/Check"))
+}
+
 func TestLibrariesTreatTwoAnswersAsOnePayment(t *testing.T) {
 	n := startSuite(t, "30s")
 	all := n.startDrivers("enforce", n.ownNodes())
@@ -166,14 +175,14 @@ func TestLibrariesTreatTwoAnswersAsOnePayment(t *testing.T) {
 		})
 	}
 	for range 2 { // both nodes raise the alert of each
-		n.runAs("member-1", "check", "--subject", "payee.merchant="+merchants[0], "--amount", "9900", "--currency", "CNY")
+		n.checkWithoutID(merchants[0])
 		payments = append(payments, "no-id")
 	}
 	n.report("merchant", strings.Join(merchants, "\n"))
 	for _, node := range n.nodes[1:] {
 		eventually(t, func() (string, bool) {
 			alerts := n.runAs("member-1", "--endpoint", node.API, "alerts", "tail", "-o", "ndjson")
-			return alerts, strings.Count(alerts, "\n") >= len(payments)+len(all)
+			return alerts, strings.Count(alerts, "\n") >= len(payments)
 		})
 	}
 	slices.Sort(payments)

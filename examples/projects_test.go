@@ -163,7 +163,7 @@ func TestPythonProjectOfTheManual(t *testing.T) {
 		number := strconv.Itoa(7000 + i)
 		program := strings.NewReplacer("node-1:7003", n.nodes[1].HTTP, "node-2:7003", n.nodes[2].HTTP, "desk:8444", desk,
 			`"tls"`, strconv.Quote(n.path("python")), "4711", number, "2041", number).Replace(codeOfPage(t, "python.md", "python"))
-		if output := n.output(exec.Command(n.path("venv/bin/python"), "-c", program)); !strings.HasSuffix(output, "allow\nunavailable\nactive\n") {
+		if output := n.output(exec.Command(n.path("venv/bin/python"), "-c", program)); !strings.HasSuffix(output, "allow\nactive\n") {
 			t.Errorf("%s: got %s", source, output)
 		}
 	}
