@@ -199,15 +199,10 @@ func TestTrialOnTwoNodesStopsTheSamePaymentsAsShadowMode(t *testing.T) {
 		t.Errorf("only %d rules have matched in the last period", len(d.matches))
 	}
 
+	const when = "payer.count_24h >= 1"
+	want := explain.Trial(d.try(d.siblings[0], 0, when)).String()
 	must(t, d.Kill("n3"))
-	for when, want := range map[string]string{
-		"payer.count_24h >= 1":   "would stop at least ",
-		"payer.count_24h >= 900": "would stop an unknown number ",
-		"payer.count_24h == 0":   "would stop an unknown number ", // the other node may have had a payment
-		"payment.amount == 1":    "would stop an unknown number ",
-	} {
-		if got := explain.Trial(d.try(d.siblings[0], 0, when)).String(); !strings.HasPrefix(got, want) || !strings.Contains(got, "missing: n3") {
-			t.Errorf("%s, without n3: %s", when, got)
-		}
+	if got := explain.Trial(d.try(d.siblings[0], 0, when)).String(); got != want {
+		t.Errorf("without n3: %s\nwith it: %s", got, want)
 	}
 }

@@ -7,23 +7,31 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/risk/outcome"
 	"github.com/risknet/risknet/risk/payment"
 )
 
 // The record of an outcome is 'o', an encoded apiv1.PaymentOutcome, and the institution's name in a field that the
-// message reserves. Releases up to v0.4.0 neither write nor read that field. A copy ends with another reserved
-// field, which releases up to v0.9.0 skip.
+// message reserves. Releases up to v0.4.0 neither write nor read that field. A decline ends with another reserved
+// field, which says whether it is a copy. v0.10.0 writes that field only for a copy, and earlier releases skip it.
 const (
 	outcomeKind      = 'o'
 	institutionField = 100
 	copyField        = 101
 )
 
-// copyMark cannot be the end of a name, because it has control characters.
-var copyMark = protowire.AppendVarint(protowire.AppendTag(nil, copyField, protowire.VarintType), 1)
+// The marks cannot be the end of a name, because they have control characters.
+var (
+	copyMark     = protowire.AppendVarint(protowire.AppendTag(nil, copyField, protowire.VarintType), 1)
+	originalMark = protowire.AppendVarint(protowire.AppendTag(nil, copyField, protowire.VarintType), 0)
+)
 
 // IsCopy reports whether the record of an outcome is a decline that counts with a later check of its payment.
 func IsCopy(record []byte) bool { return bytes.HasSuffix(record, copyMark) }
+
+// IsOriginal reports whether the record of an outcome is a decline that counts with its own check. The payment may
+// still have a later check, which a sibling had answered just before.
+func IsOriginal(record []byte) bool { return bytes.HasSuffix(record, originalMark) }
 
 // EncodeOutcome returns the record of an institution's outcome.
 func EncodeOutcome(o *apiv1.PaymentOutcome, institution string, isCopy bool) ([]byte, error) {
@@ -33,6 +41,8 @@ func EncodeOutcome(o *apiv1.PaymentOutcome, institution string, isCopy bool) ([]
 	_, err := o.MarshalToSizedBufferVT(record[1:])
 	if record = appendText(record, institutionField, institution); isCopy {
 		record = append(record, copyMark...)
+	} else if outcome.Parse(o.Result) == outcome.Declined {
+		record = append(record, originalMark...)
 	}
 	return record, err
 }

@@ -43,8 +43,8 @@ type Replay struct {
 const (
 	generationBytes    = 24 << 20
 	replayedCheckBytes = 200 // besides its record
-	// forLaterCheck is a PaidFromMs that marks a copy; see [checklog.IsCopy].
-	forLaterCheck = math.MaxInt64
+	// These values of PaidFromMs stand for [checklog.IsCopy] and [checklog.IsOriginal].
+	forLaterCheck, forThisCheck = math.MaxInt64, math.MaxInt64 - 1
 )
 
 // replayedOrder holds the newest checks with one transaction id.
@@ -79,6 +79,8 @@ func (r *Replay) Add(record []byte, count func(*apiv1.Decision), fetch func(id, 
 		if institution = cmp.Or(institution, r.institution); r.WithGuests || institution == r.institution {
 			if o.PaidFromMs = 0; checklog.IsCopy(record) {
 				o.PaidFromMs = forLaterCheck
+			} else if checklog.IsOriginal(record) {
+				o.PaidFromMs = forThisCheck
 			}
 			r.addOutcome(o, institution, fetch)
 		}
@@ -235,7 +237,7 @@ func (r *Replay) apply(order *replayedOrder, o *apiv1.PaymentOutcome) {
 		return // two nodes have stored it
 	}
 	to := assignToDecision(o, named, all)
-	isCopy := o.PaidFromMs == forLaterCheck || isAboutLaterCheck(o, to.Payment, to.Checks[0])
+	isCopy := o.PaidFromMs == forLaterCheck || o.PaidFromMs != forThisCheck && isAboutLaterCheck(o, to.Payment, to.Checks[0])
 	r.callbacks.countStored(&outcomeReport{assignment: to, reported: o, isCopy: isCopy})
 	c := &order.checks[order.indexOf(o.DecisionId)]
 	c.outcomes = append(c.outcomes, o)
