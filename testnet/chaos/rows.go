@@ -17,6 +17,7 @@ func rows() []row {
 	// while a node installs a snapshot, and the node would never catch up.
 	shortLog := networkOptions{nodes: 3, voters: 3, tune: truncateLogOften, writePause: 200 * time.Millisecond}
 	manyWrites := shortLog
+	manyWrites.institutions = []string{"hub", "member-1", "hub"} // siblings copy their logs
 	manyWrites.tune = func(c *config.Config) {
 		truncateLogOften(c)
 		withFewCounters(c)
