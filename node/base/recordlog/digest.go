@@ -51,7 +51,7 @@ func readDigest(x *indexFile) (*indexDigest, error) {
 }
 
 // find is like [indexFile.find].
-func (d *indexDigest) find(x *indexFile, key uint64) ([]uint32, error) {
+func (d *indexDigest) find(x *indexFile, key uint64, limit int) ([]uint32, error) {
 	number, _ := slices.BinarySearch(d.lastKeys, key)
 	if number >= min(len(d.lastKeys), x.pages()) {
 		return nil, nil
@@ -60,7 +60,7 @@ func (d *indexDigest) find(x *indexFile, key uint64) ([]uint32, error) {
 	if err != nil {
 		return nil, err
 	}
-	return x.collect(key, number, page)
+	return x.collect(key, limit, number, page)
 }
 
 // pagesPerSearch is about what a search without a digest reads. Frequent keys make it miss its first guess.

@@ -57,7 +57,7 @@ func (s *searchedSegment) find(key uint64, from, to int64, yield func(int64, []b
 	if s.segment.digests.rulesOut(key) {
 		return true, nil
 	}
-	starts, err := s.log.findStarts(s.segment, &s.files, key, true)
+	starts, err := s.log.findStarts(s.segment, &s.files, key, noLimit, true)
 	for _, start := range starts {
 		rec, ok, err := s.log.readRecord(s.segment, &s.files, key, start)
 		if err != nil {

@@ -79,18 +79,17 @@ func (x *index) snapshot() *index {
 	return &copied
 }
 
-// find returns the offsets of the records with a key, in ascending order.
-func (x *keyList) find(key uint64) ([]uint32, error) {
+func (x *keyList) find(key uint64, limit int) ([]uint32, error) {
 	var offsets []uint32
 	insertedCount := 0
 	if x.keyTable != nil {
-		offsets, insertedCount = x.keyTable.find(x.keys, key)
+		offsets, insertedCount = x.keyTable.find(x.keys, key, limit)
 		for i, entryIndex := range offsets {
 			offsets[i] = x.starts[entryIndex]
 		}
 	}
 	for i, k := range x.keys[insertedCount:] {
-		if k == key {
+		if k == key && len(offsets) < limit {
 			offsets = append(offsets, x.starts[insertedCount+i])
 		}
 	}

@@ -152,12 +152,12 @@ func (e entries) start(i int) uint32 { return byteOrder.Uint32(e[i*entryBytes+8:
 // find returns the offsets of the records with a key, in ascending order. It starts at the page
 // where the key would be if keys were evenly distributed, and then tries the neighboring pages.
 // After that it falls back to binary search, so it also works for keys that are not hashes.
-func (f *indexFile) find(key uint64) ([]uint32, error) {
+func (f *indexFile) find(key uint64, limit int) ([]uint32, error) {
 	if f.entries == 0 {
 		return nil, nil
 	}
 	if f.last != nil && f.last.key(0) < key && key <= f.last.key(f.last.len()-1) {
-		return f.collect(key, f.lastNumber, f.last)
+		return f.collect(key, limit, f.lastNumber, f.last)
 	}
 	rank, _ := bits.Mul64(key, uint64(f.entries))
 	// The target is the first page whose last key is >= key. If it exists, it lies between the
@@ -178,7 +178,7 @@ func (f *indexFile) find(key uint64) ([]uint32, error) {
 		case pageIndex > low && page.key(0) >= key:
 			high = pageIndex
 		default:
-			return f.collect(key, pageIndex, page)
+			return f.collect(key, limit, pageIndex, page)
 		}
 		if pageIndex = neighbor; reads > 2 {
 			pageIndex = (low + high) / 2
@@ -187,11 +187,11 @@ func (f *indexFile) find(key uint64) ([]uint32, error) {
 }
 
 // collect returns the offsets for a key, starting at the given page.
-func (f *indexFile) collect(key uint64, pageIndex int, page entries) (offsets []uint32, err error) {
+func (f *indexFile) collect(key uint64, limit, pageIndex int, page entries) (offsets []uint32, err error) {
 	for {
 		first := sort.Search(page.len(), func(i int) bool { return page.key(i) >= key })
 		for i := first; i < page.len(); i++ {
-			if page.key(i) > key {
+			if page.key(i) > key || len(offsets) == limit {
 				return offsets, nil
 			}
 			offsets = append(offsets, page.start(i))

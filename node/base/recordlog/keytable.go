@@ -20,16 +20,16 @@ type keyTable struct {
 	totalCost    int      // total cost of comparisons and insertions, for tests
 }
 
-// find returns the indexes at which key occurs in keys[:insertedCount], the part of keys that is in
+// find returns up to limit indexes at which key occurs in keys[:insertedCount], the part of keys that is in
 // the table. The caller must scan keys[insertedCount:] itself.
-func (t *keyTable) find(keys []uint64, key uint64) (indexes []uint32, insertedCount int) {
+func (t *keyTable) find(keys []uint64, key uint64, limit int) (indexes []uint32, insertedCount int) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if pending := len(keys) - len(t.previous); pending > 0 && t.comparedKeys >= insertCost*pending {
 		t.add(keys)
 	}
 	if len(t.buckets) > 0 {
-		for next := t.buckets[t.slot(key)]; next != 0; next = t.previous[next-1] {
+		for next := t.buckets[t.slot(key)]; next != 0 && len(indexes) < limit; next = t.previous[next-1] {
 			t.totalCost++
 			if i := next - 1; int(i) < len(keys) && keys[i] == key { // i can be out of range if a newer snapshot filled the table
 				indexes = append(indexes, i)

@@ -48,7 +48,7 @@ func TestKeyTableFindsAllEntries(t *testing.T) {
 							want = append(want, x.starts[entryIndex])
 						}
 					}
-					if got, err := x.find(key); key != 0 && (err != nil || !slices.Equal(got, want)) {
+					if got, err := x.find(key, noLimit); key != 0 && (err != nil || !slices.Equal(got, want)) {
 						t.Fatalf("%s: among %d keys, find(%x) = %v, want %v (error: %v)", name, len(x.keys), key, got, want, err)
 					}
 				}

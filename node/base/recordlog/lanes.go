@@ -95,7 +95,7 @@ func mergeLanes(lanes [][]*segment, search func([]*segment, Yield) error, yield 
 func (l *Log) lanesWith(ctx context.Context, lanes [][]*segment, key uint64, from, to int64) [][]*segment {
 	return slices.DeleteFunc(lanes, func(lane []*segment) bool {
 		hasKey := false
-		err := l.searchIndexes(ctx, lane, key, false, from, to, func(*segment, *segmentFiles, []uint32) (bool, error) {
+		err := l.searchIndexes(ctx, lane, key, noLimit, from, to, func(*segment, *segmentFiles, []uint32) (bool, error) {
 			hasKey = true
 			return false, nil
 		})

@@ -261,7 +261,7 @@ func TestIndexFileFindsEachKey(t *testing.T) {
 				t.Fatal(err)
 			}
 			for key, starts := range want {
-				if got, err := f.find(key); err != nil || !slices.Equal(got, starts) {
+				if got, err := f.find(key, noLimit); err != nil || !slices.Equal(got, starts) {
 					t.Fatalf("%s, %d records: find(%x) = %v, want %v (error: %v)", name, records, key, got, starts, err)
 				}
 			}

@@ -58,23 +58,23 @@ func (f *segmentFiles) closeIndex() {
 }
 
 // findStarts returns the offsets of a segment's records with a key. If isOften is set, the segment can get a digest.
-func (l *Log) findStarts(s *segment, f *segmentFiles, key uint64, isOften bool) (starts []uint32, err error) {
+func (l *Log) findStarts(s *segment, f *segmentFiles, key uint64, limit int, isOften bool) (starts []uint32, err error) {
 	if s.index != nil {
-		return s.index.find(key)
+		return s.index.find(key, limit)
 	}
-	if starts, err = l.findInIndexFile(s, f, key, isOften); err == nil {
+	if starts, err = l.findInIndexFile(s, f, key, limit, isOften); err == nil {
 		return starts, nil
 	}
 	f.closeIndex()
 	s.digests.reset()
 	err = l.withIndex(s, func(x segmentIndex) (err error) { // rebuilds the file
-		starts, err = x.find(key)
+		starts, err = x.find(key, limit)
 		return err
 	})
 	return starts, err
 }
 
-func (l *Log) findInIndexFile(s *segment, f *segmentFiles, key uint64, isOften bool) (starts []uint32, err error) {
+func (l *Log) findInIndexFile(s *segment, f *segmentFiles, key uint64, limit int, isOften bool) (starts []uint32, err error) {
 	if f.index == nil {
 		if f.indexFile, err = os.Open(l.pathOf(s, indexSuffix)); err != nil {
 			return nil, err
@@ -84,15 +84,15 @@ func (l *Log) findInIndexFile(s *segment, f *segmentFiles, key uint64, isOften b
 		}
 	}
 	if !isOften {
-		return f.index.find(key)
+		return f.index.find(key, limit)
 	}
 	if digest := s.digests.load(); digest != nil {
-		return digest.find(f.index, key)
+		return digest.find(f.index, key, limit)
 	}
 	if err := s.digests.recordSearch(f.index); err != nil {
 		return nil, err
 	}
-	return f.index.find(key)
+	return f.index.find(key, limit)
 }
 
 // readRecord returns false if the record at an offset that the index has for a key is damaged.

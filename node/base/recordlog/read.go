@@ -13,12 +13,15 @@ import (
 // recordReadAhead is the read-ahead for a single record, in bytes. Most records are shorter.
 const recordReadAhead = 1 << 10
 
+const noLimit = math.MaxInt
+
 // usualLanes is how many lanes a search has room for without allocating.
 const usualLanes = 4
 
 // segmentIndex is the index of a segment, either in memory or in a file.
 type segmentIndex interface {
-	find(key uint64) ([]uint32, error)
+	// find returns the offsets of the records with a key, in ascending order. Once it has limit, it may leave out others.
+	find(key uint64, limit int) ([]uint32, error)
 	allBlocks() ([]block, error)
 }
 
@@ -48,7 +51,7 @@ func (l *Log) FindBetween(ctx context.Context, key uint64, from, to int64, yield
 }
 
 func (l *Log) findInLane(ctx context.Context, lane []*segment, key uint64, from, to int64, yield Yield) error {
-	return l.searchIndexes(ctx, lane, key, false, from, to, func(s *segment, f *segmentFiles, starts []uint32) (bool, error) {
+	return l.searchIndexes(ctx, lane, key, noLimit, from, to, func(s *segment, f *segmentFiles, starts []uint32) (bool, error) {
 		for _, start := range slices.Backward(starts) {
 			rec, ok, err := l.readRecord(s, f, key, start)
 			if err != nil {
@@ -70,7 +73,7 @@ func (l *Log) findInLane(ctx context.Context, lane []*segment, key uint64, from,
 func (l *Log) AppendPositions(ctx context.Context, positions []Position, key uint64, from int64, limit int) ([]Position, error) {
 	lanes, err := l.lanesFor(make([][]*segment, 0, usualLanes), key, true, from)
 	for _, lane := range lanes {
-		err = errors.Join(err, l.searchIndexes(ctx, lane, key, true, from, math.MaxInt64, func(s *segment, _ *segmentFiles, starts []uint32) (bool, error) {
+		err = errors.Join(err, l.searchIndexes(ctx, lane, key, limit, from, math.MaxInt64, func(s *segment, _ *segmentFiles, starts []uint32) (bool, error) {
 			for _, start := range starts[:min(len(starts), limit-len(positions))] {
 				positions = append(positions, newPosition(s.number, int64(start)))
 			}

@@ -47,13 +47,13 @@ func (l *Log) ownSince(from int64) []*segment {
 }
 
 // searchIndexes calls visit with the offsets of the records with a key, for each segment of a lane that overlaps a time
-// range and has any, newest first. If isSecond is set, it may skip the records that have the key in another place,
-// and visit may get no files.
+// range and has any, newest first. A search with a limit is for a second key. It may skip the records that have the key
+// in another place, and visit may get no files.
 func (l *Log) searchIndexes(
-	ctx context.Context, segments []*segment, key uint64, isSecond bool, from, to int64,
+	ctx context.Context, segments []*segment, key uint64, limit int, from, to int64,
 	visit func(*segment, *segmentFiles, []uint32) (bool, error),
 ) error {
-	recentSince := int64(math.MinInt64)
+	isSecond, recentSince := limit != noLimit, int64(math.MinInt64)
 	if len(segments) > recentSegments+1 { // reading the clock costs as much as searching a few segments
 		recentSince = min(segments[len(segments)-recentSegments-1].newest, l.opts.Now().Add(-recentPeriod).UnixMilli())
 	}
@@ -62,7 +62,7 @@ func (l *Log) searchIndexes(
 	}
 	return visitSegments(ctx, segments, from, to, func(s *segment) (bool, error) {
 		if isSecond {
-			if starts, isKnown := s.findSecond(key); len(starts) > 0 {
+			if starts, isKnown := s.findSecond(key, limit); len(starts) > 0 {
 				return visit(s, nil, starts)
 			} else if isKnown {
 				return true, nil
@@ -74,7 +74,7 @@ func (l *Log) searchIndexes(
 		}
 		files := l.borrowFiles(s)
 		defer l.returnFiles(files)
-		starts, err := l.findStarts(s, files, key, isRecent)
+		starts, err := l.findStarts(s, files, key, limit, isRecent)
 		if err != nil || len(starts) == 0 {
 			return true, err
 		}

@@ -44,17 +44,17 @@ func prefetchSecond(segments []*segment, key uint64) {
 }
 
 // findSecond returns the offsets of the records with a second key. It returns false if only the index file can tell.
-func (s *segment) findSecond(key uint64) (starts []uint32, isKnown bool) {
+func (s *segment) findSecond(key uint64, limit int) (starts []uint32, isKnown bool) {
 	switch kept := s.secondKeys.Load(); {
 	case s.index != nil:
-		starts, _ = s.index.secondKeys.find(key) // only a file can fail
+		starts, _ = s.index.secondKeys.find(key, limit) // only a file can fail
 	case kept == nil:
 		return nil, false
 	case !kept.filter.mayContain(key):
 	case kept.list == nil:
 		return nil, false
 	default:
-		starts, _ = kept.list.find(key)
+		starts, _ = kept.list.find(key, limit)
 	}
 	return starts, true
 }

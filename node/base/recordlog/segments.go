@@ -108,7 +108,7 @@ func (s Segment) findEntries(keys []uint64) (found []entry, err error) {
 	err = s.log.withIndex(s.segment, func(x segmentIndex) error {
 		found = nil // a damaged index is rebuilt, and searched again
 		for _, key := range keys {
-			starts, err := x.find(key)
+			starts, err := x.find(key, noLimit)
 			if err != nil {
 				return err
 			}
