@@ -106,7 +106,8 @@ type AskerConfig struct {
 	// seconds.
 	Timeout time.Duration
 	// AnswerWithin is how long a stream may stay silent while checks are pending. After that, the
-	// stream is closed, and its checks are sent to other nodes. Zero means 500 ms.
+	// stream is closed, and its checks are sent to other nodes. Zero means 500 ms. With several nodes,
+	// it is at most 100 ms once one of those checks has been hedged or given up.
 	AnswerWithin time.Duration
 	// MaxAge is the maximum age of a node's data. It applies if Question.MaxAge is zero.
 	MaxAge time.Duration

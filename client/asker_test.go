@@ -250,6 +250,35 @@ func TestHedgingToSecondNodeLowersWorstLatency(t *testing.T) {
 	}
 }
 
+func TestPausedNodeLearnsThatItsCheckWasAbandoned(t *testing.T) {
+	for name, c := range map[string]struct {
+		hedge    client.Hedge
+		deadline time.Duration
+	}{
+		"hedged":   {client.Hedge{On: true, After: 10 * time.Millisecond}, time.Second},
+		"given up": {client.Hedge{}, 50 * time.Millisecond},
+	} {
+		runWithNodes(t, 2, func(t *testing.T, w *fakeNodes) {
+			a := w.startAsker(client.AskerConfig{Streams: 1, Hedge: c.hedge})
+			for range 40 { // builds up a budget for hedges
+				checkTimed(t.Context(), a, deviceQuestion(t, "bad")).expect(t, "deny", codes.OK, 0)
+			}
+			errOnResume := make(chan error, 1)
+			w.nodes[0].setBeforeAnswer(func(ctx context.Context, _ *apiv1.CheckRequest) error {
+				time.Sleep(150 * time.Millisecond)
+				errOnResume <- ctx.Err()
+				return nil
+			})
+			ctx, cancel := context.WithTimeout(t.Context(), c.deadline)
+			defer cancel()
+			checkTimed(ctx, a, deviceQuestion(t, "bad"))
+			if <-errOnResume == nil {
+				t.Errorf("%s: the node would count the check when it resumes", name)
+			}
+		})
+	}
+}
+
 func TestFractionOfHedgedChecksIsLimited(t *testing.T) {
 	runWithNodes(t, 2, func(t *testing.T, w *fakeNodes) {
 		a := w.startAsker(client.AskerConfig{Streams: 1, Hedge: client.Hedge{On: true, After: time.Millisecond, Share: 0.1}})

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math/bits"
 	"math/rand/v2"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -44,6 +45,7 @@ type call struct {
 	timer    *time.Timer
 	request  []byte
 	buffer   []risk.TokenLookup
+	lanes    []*lane // on which the check is pending
 }
 
 func newCall() *call {
@@ -72,7 +74,6 @@ type pendingCheck struct {
 	queuedAt time.Duration // when the check was last queued, relative to asker.createdAt
 	pause    time.Duration // last pause between two rounds over the nodes
 
-	pendingLanes    int    // number of lanes on which the check is pending
 	tried           uint64 // nodes tried since the last pause, one bit for each
 	needsOwnMessage bool   // the check must be sent in a message of its own
 	isHedged        bool
@@ -95,7 +96,7 @@ func (s *pendingCheck) run(ctx context.Context) (*apiv1.CheckResponse, error) {
 	s.encode(a.keys.Load())
 	s.call.timer.Reset(s.nextWake())
 	for {
-		for s.pendingLanes == 0 {
+		for len(s.call.lanes) == 0 {
 			sent, err := s.send(ctx)
 			if err != nil {
 				return s.giveUp(err)
@@ -106,7 +107,8 @@ func (s *pendingCheck) run(ctx context.Context) (*apiv1.CheckResponse, error) {
 		}
 		select {
 		case o := <-s.call.outcomes:
-			s.pendingLanes--
+			i := slices.Index(s.call.lanes, o.lane)
+			s.call.lanes = slices.Delete(s.call.lanes, i, i+1)
 			answer, err := s.handleOutcome(o)
 			if answer != nil || err != nil {
 				return answer, err
@@ -126,8 +128,14 @@ func (s *pendingCheck) run(ctx context.Context) (*apiv1.CheckResponse, error) {
 // release returns the call to the pool, unless a lane may still send an outcome to it.
 func (s *pendingCheck) release() {
 	s.call.timer.Stop()
-	if s.pendingLanes == 0 {
+	if len(s.call.lanes) == 0 {
 		s.asker.calls.Put(s.call)
+		return
+	}
+	for _, l := range s.call.lanes {
+		if session := l.session.Load(); session != nil && len(s.asker.nodes) > 1 {
+			session.noteAbandonedCheck()
+		}
 	}
 }
 
@@ -135,7 +143,7 @@ func (s *pendingCheck) release() {
 // previous request.
 func (s *pendingCheck) encode(keys *Keyring) {
 	buffer := s.call.request[:0]
-	if s.pendingLanes > 0 {
+	if len(s.call.lanes) > 0 {
 		buffer = nil
 	}
 	s.call.request, s.call.buffer = s.question.appendCheck(buffer, keys, s.call.buffer)
@@ -213,7 +221,7 @@ func (s *pendingCheck) enqueue() (full, ok bool) {
 				// Another institution's answer would be no better than the stale answer that we already have.
 			case l.enqueue(entry, s.needsOwnMessage):
 				s.tried |= 1 << node.index
-				s.pendingLanes++
+				s.call.lanes = append(s.call.lanes, l)
 				s.queuedAt = now
 				return false, true
 			default:
@@ -309,7 +317,7 @@ func (s *pendingCheck) handleTimer() error {
 	if s.timeLeft() <= 0 {
 		return s.timeout()
 	}
-	if !s.isHedged && s.pendingLanes == 1 && s.asker.cfg.Hedge.On {
+	if !s.isHedged && len(s.call.lanes) == 1 && s.asker.cfg.Hedge.On {
 		s.isHedged = true
 		if s.asker.hedges.spend() {
 			if _, ok := s.enqueue(); !ok {
@@ -475,6 +483,7 @@ type lane struct {
 	// otherInstitution is the name of the node's institution, or nil if the node is ours.
 	otherInstitution atomic.Pointer[string]
 
+	session   atomic.Pointer[session] // the latest
 	state     atomic.Int32
 	lastError atomic.Pointer[error] // why the last stream ended
 	failures  atomic.Int32          // consecutive failures

@@ -55,6 +55,7 @@ func (l *lane) runSession() (rest time.Duration, err error) {
 		err = streamError(ctx, err)
 		return l.startPause(false, err), err
 	}
+	l.session.Store(s)
 	l.markUsable()
 	err = s.serve(ctx, cancel)
 	l.state.Store(laneDown)
@@ -183,6 +184,19 @@ func (s *session) resetTimer() {
 	}
 	s.lane.oldestSentAt.Store(int64(s.inFlight[0].sentAt))
 	s.answerTimer.Reset(s.lane.asker.cfg.AnswerWithin)
+}
+
+// abandonedAnswerWithin is the shortest pause that a node notices.
+const abandonedAnswerWithin = 100 * time.Millisecond
+
+// noteAbandonedCheck shortens the time limit after a check has ended without this node's answer. The payment goes on
+// elsewhere, so a paused node must not count the check when it resumes, and only the end of the stream tells it that.
+func (s *session) noteAbandonedCheck() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if a := s.lane.asker; len(s.inFlight) > 0 {
+		s.answerTimer.Reset(s.inFlight[0].sentAt + min(abandonedAnswerWithin, a.cfg.AnswerWithin) - a.timeSinceStart())
+	}
 }
 
 // receive passes the answers to the checks until the stream breaks. It also waits while no check is in flight,
