@@ -82,6 +82,8 @@ type Alert struct {
 	Token risk.Token `json:",omitzero"` // token under which the subject is listed
 	// WasDenied is set if the check kept the payment from going through.
 	WasDenied bool `json:",omitempty"`
+	// ChangedAt is the time of the change that has caused the alert, if it is known.
+	ChangedAt int64 `json:",omitempty"`
 	// MayRepeat means that the node may have raised this alert before it lost its disk and was restored.
 	MayRepeat bool `json:"-"`
 
@@ -291,7 +293,7 @@ func (j *Journal) Alerts(after uint64, limit int) (list []Alert, lost uint64, er
 				lost++
 				continue
 			}
-			a.MayRepeat = a.CheckedAt < c.RestoredAt
+			a.MayRepeat = max(a.CheckedAt, a.ChangedAt) < c.RestoredAt
 			list = append(list, *a)
 		}
 		return nil

@@ -62,7 +62,7 @@ func (e *noteExaminer) examine(note *store.PaymentNote) ([]store.Alert, bool) {
 	}
 	var raised []store.Alert
 	for _, alert := range alerts {
-		if changedAt := e.keeper.completeAlert(&alert, now); !e.keeper.wasRaisedElsewhere(note, changedAt) {
+		if alert.ChangedAt = e.keeper.completeAlert(&alert, now); !e.keeper.wasRaisedElsewhere(note, alert.ChangedAt) {
 			raised = append(raised, alert)
 		}
 	}

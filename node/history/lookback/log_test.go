@@ -220,14 +220,36 @@ func TestRestoredChecksGetTheAlertsThatTheBackupLacks(t *testing.T) {
 		saved := node.saveJournal()
 		node.reportPhones(node.Members[0], 1, phone)
 		node.At = node.At.Add(time.Minute)
-		node.restart(func(c *config.Config) {
-			dir, now := filepath.Join(c.Data, "journal"), node.At.UnixMilli()
-			o := store.JournalOptions{Logger: node.env.Log, Keep: 1e9, Bytes: 1e9, Alerts: 100, First: uint64(1000 * now)}
-			if err := errors.Join(os.RemoveAll(dir), store.RestoreJournal(saved, dir, o, now, now)); err != nil {
-				t.Fatal(err)
-			}
-		})
+		node.restoreJournal(saved)
 		node.searchListingChanges()
 		node.wantAlerts(cursor, "listed T-1 allow step_up")
 	}
+}
+
+func TestOnlyAlertsOfChangesBeforeARestoreMayRepeat(t *testing.T) {
+	node := newTestNode(t)
+	node.checkPayment("member", "T-1", phone)
+	node.checkPayment("member", "T-2", otherPhone)
+	saved := node.saveJournal()
+	node.reportPhones(node.Members[0], 1, phone)
+	node.At = node.At.Add(time.Minute)
+	node.restoreJournal(saved)
+	node.searchListingChanges()
+	node.At = node.At.Add(time.Minute)
+	node.reportPhones(node.Members[0], 1, otherPhone)
+	node.searchListingChanges()
+	alerts, _, err := node.keeper.journal.Alerts(0, 10)
+	if err != nil || len(alerts) != 2 || !alerts[0].MayRepeat || alerts[1].MayRepeat {
+		t.Errorf("got %+v, %v; want two alerts, of which only the first may repeat", alerts, err)
+	}
+}
+
+func (node *testNode) restoreJournal(saved string) {
+	node.restart(func(c *config.Config) {
+		dir, now := filepath.Join(c.Data, "journal"), node.At.UnixMilli()
+		o := store.JournalOptions{Logger: node.env.Log, Keep: 1e9, Bytes: 1e9, Alerts: 100, First: uint64(1000 * now)}
+		if err := errors.Join(os.RemoveAll(dir), store.RestoreJournal(saved, dir, o, now, now)); err != nil {
+			node.t.Fatal(err)
+		}
+	})
 }

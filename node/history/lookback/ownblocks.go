@@ -90,10 +90,11 @@ func (e *noteExaminer) compareOwnBlocks(note *store.PaymentNote, now int64) []st
 	case told.Expires != 0:
 		change = store.Escalated
 	}
-	if change == store.Listed && e.keeper.wasRaisedElsewhere(note, e.ownBlockSince(int(block.Subject))) {
+	alert := e.newAlert(note, change, &block, now)
+	alert.ChangedAt = e.ownBlockSince(int(block.Subject))
+	if change == store.Listed && e.keeper.wasRaisedElsewhere(note, alert.ChangedAt) {
 		return nil
 	}
-	alert := e.newAlert(note, change, &block, now)
 	if lookups := e.query.Subjects[block.Subject].Asked; len(lookups) > 0 {
 		alert.Epoch, alert.Token = lookups[0].Epoch, lookups[0].Token
 	}
