@@ -123,6 +123,26 @@ func (p *Payment[S]) wasRetriedAfter(decline Outcome) bool {
 	return p.IsCounted() && p.last.eventMs() >= decline.AtMs && !p.last.hasAuthorization()
 }
 
+// HasUnansweredRetry reports whether one node has checked the payment more often than it was declined. A decline without
+// a time that arrives after the retry is stored with both attempts, but the retry's own result is still to come.
+func (p *Payment[S]) HasUnansweredRetry(nodeOf func(S) string) bool {
+	if len(p.Checks) < 2 {
+		return false
+	}
+	last, attempts, declinedAt := p.Checks[len(p.Checks)-1], 0, map[int64]bool{}
+	for _, c := range p.Checks {
+		if nodeOf(c.Source) == nodeOf(last.Source) && c.Phase == last.Phase {
+			attempts++
+		}
+		for _, o := range c.Outcomes {
+			if o.Result == outcome.Declined {
+				declinedAt[o.AtMs] = true
+			}
+		}
+	}
+	return attempts > len(declinedAt)
+}
+
 // Finding returns the current finding. Its Result is None if there is none.
 func (p *Payment[S]) Finding() Outcome { return p.standing().Finding }
 

@@ -211,27 +211,7 @@ func suggestsOtherAttempt(o *apiv1.PaymentOutcome, p *stored.Payment) bool {
 	if outcome.Parse(o.Result) == outcome.Declined {
 		return p.Authorization() == outcome.Approved
 	}
-	return p.Authorization() == outcome.Declined && !hasUnansweredRetry(p)
-}
-
-// hasUnansweredRetry reports whether one node has checked a payment more often than it was declined. A decline without
-// a time that arrives after the retry is stored with both attempts, but the retry's own result is still to come.
-func hasUnansweredRetry(p *stored.Payment) bool {
-	if len(p.Checks) < 2 {
-		return false
-	}
-	last, attempts, declinedAt := p.Checks[len(p.Checks)-1].Source, 0, map[int64]bool{}
-	for _, d := range stored.Decisions(p.Checks) {
-		if d.Node == last.Node && d.Payment.GetPhase() == last.Payment.GetPhase() {
-			attempts++
-		}
-		for _, o := range d.Outcomes {
-			if outcome.Parse(o.Result) == outcome.Declined {
-				declinedAt[o.AtMs] = true
-			}
-		}
-	}
-	return attempts > len(declinedAt)
+	return p.Authorization() == outcome.Declined && !p.HasUnansweredRetry(func(d *apiv1.Decision) string { return d.Node })
 }
 
 // filter returns the items that match. If all do, it returns list itself.

@@ -54,9 +54,8 @@ func (b *outcomeBatch) record(ctx context.Context, o *apiv1.PaymentOutcome) (res
 	}
 	for _, to := range assignments {
 		result.IsOnlyFinding = to.Payment.First().IsOnlyFinding
-		isRepeat := to.IsStale || o.MayBeRepeat && o.AtMs == 0 && to.Payment.RepeatsDisputeStep(outcome.Parse(o.Result))
-		if !isRepeat {
-			r := &outcomeReport{assignment: to, reported: o, result: outcome.Parse(o.Result), hasWaited: b.receivedAt != 0}
+		r := &outcomeReport{assignment: to, reported: o, result: outcome.Parse(o.Result), hasWaited: b.receivedAt != 0}
+		if !r.isRepeat() {
 			if err := b.apply(ctx, r); err != nil {
 				return OutcomeResult{Err: err}
 			}
@@ -145,6 +144,10 @@ type outcomeReport struct {
 	oldFinding      payment.Outcome
 	oldFraudSinceMs int64
 	oldCounted      payment.Counted
+}
+
+func (r *outcomeReport) isRepeat() bool {
+	return r.IsStale || r.reported.MayBeRepeat && r.reported.AtMs == 0 && r.Payment.RepeatsDisputeStep(r.result)
 }
 
 // noteBefore must be called before the payment gets the outcome.

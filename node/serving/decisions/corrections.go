@@ -44,9 +44,9 @@ func (a *Archive) countStored(r *outcomeReport) {
 }
 
 // isCounted reports whether the counters have counted the check as a payment.
-func isCounted(c *stored.Check) bool {
-	return c.IsPayment() && c.Source.Answer.GetOtherInstitution() == nil
-}
+func isCounted(c *stored.Check) bool { return c.IsPayment() && isOwnAnswer(c) }
+
+func isOwnAnswer(c *stored.Check) bool { return c.Source.Answer.GetOtherInstitution() == nil }
 
 // reportDecline counts a decline with the last check before it.
 func (a *Archive) reportDecline(r *outcomeReport) {

@@ -13,7 +13,7 @@ type newOutcomes struct{ approved, frauds []*apiv1.Decision }
 func (n *newOutcomes) add(r *outcomeReport) {
 	for _, c := range r.added {
 		switch {
-		case c.Source.Answer.GetOtherInstitution() != nil || r.isSuperseded(c):
+		case !isOwnAnswer(c) || r.isSuperseded(c):
 		case r.result == outcome.Approved:
 			n.approved = append(n.approved, c.Source)
 		case r.result.IsFraud() && r.Payment.IsFraud():

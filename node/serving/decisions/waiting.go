@@ -60,6 +60,7 @@ func (b *outcomeBatch) recordOrPostpone(ctx context.Context, o *apiv1.PaymentOut
 		}
 	}
 	if b.history == incomplete && !identifiesPayment(o) {
+		b.suspect(ctx, o)
 		return b.postpone(o)
 	}
 	result := b.record(ctx, o)
@@ -67,6 +68,21 @@ func (b *outcomeBatch) recordOrPostpone(ctx context.Context, o *apiv1.PaymentOut
 		return b.postpone(o)
 	}
 	return result
+}
+
+// suspect passes a waiting fraud to [Archive.OnNewOutcomes] with the payment that fits so far. That blames no one, but
+// its payer must pass a new identity check, which should not depend on a sibling's return.
+func (b *outcomeBatch) suspect(ctx context.Context, o *apiv1.PaymentOutcome) {
+	result := outcome.Parse(o.Result)
+	if !result.IsFraud() {
+		return
+	}
+	assignments, _ := b.findPayment(ctx, o, nil) // ApplyWaiting meets the same error
+	for _, to := range assignments {
+		if r := (&outcomeReport{assignment: to, reported: o, result: result}); !r.isRepeat() {
+			b.added.frauds = append(b.added.frauds, stored.Decisions(filter(filter(to.Checks, r.isNewTo), isOwnAnswer))...)
+		}
+	}
 }
 
 // isUnmatched reports whether more checks could end an error.

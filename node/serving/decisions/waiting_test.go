@@ -2,6 +2,7 @@ package decisions
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"math"
@@ -99,6 +100,23 @@ func TestDoubtfulOutcomeWaitsForASilentSibling(t *testing.T) {
 }
 
 // The limit would stay open for as long as the approval waits.
+func TestWaitingFraudEndsThePayersIdentityCheckAtOnce(t *testing.T) {
+	n := newSibling(t, "n1")
+	var suspected []string
+	n.OnNewOutcomes = func(_ context.Context, _, frauds []*apiv1.Decision) {
+		for _, d := range frauds {
+			suspected = append(suspected, d.Id)
+		}
+	}
+	id := n.at(10).check()
+	n.at(20).mustWait(t, of42("confirmed_good"))
+	expectEqual(t, "suspected after confirmed_good", suspected)
+	n.at(30).mustWait(t, of42("confirmed_fraud"))
+	expectEqual(t, "suspected", suspected, id)
+	expectEqual(t, "counted findings", n.findings)
+	n.expectResults(t, id, "")
+}
+
 func TestApprovalOfARetryDoesNotWaitAfterALateDecline(t *testing.T) {
 	_, n2 := newSiblings(t)
 	n2.at(10).check()
