@@ -183,10 +183,6 @@ func (node *outcomeNode) serve(w http.ResponseWriter, r *http.Request) {
 		case strings.HasPrefix(o.TransactionID, "reused") && i >= 4:
 			results = append(results, `{"error": "transaction_id: too many decisions match these transaction ids; report fewer outcomes at once"}`)
 		case o.TransactionID == "unanswered":
-		case o.TransactionID == "elsewhere" && o.Result == "declined":
-			results = append(results, `{"error": "n3 cannot be reached now"}`)
-		case o.TransactionID == "split":
-			results = append(results, `{"decisions": 1, "error": "n3 cannot be reached now"}`)
 		default:
 			results = append(results, `{"decisions": 1}`)
 			node.recorded = append(node.recorded, strings.TrimSuffix(o.Result+"@"+o.AtMs.String(), "@"))
@@ -238,9 +234,6 @@ func testListsOfOutcomes(t *testing.T, mode string) {
 		},
 		"a forbidden caller": {rows: outcomeRows("forbidden", 100, "approved", "permission_denied"), sizes: []int{100}},
 		"a missing result":   {rows: []outcomeRow{row("unanswered", "approved", "unavailable"), row("T", "approved", "unavailable")}, sizes: []int{2}},
-		"a sibling may have another check": {
-			rows: []outcomeRow{row("split", "declined", "unavailable"), row("T", "approved", "ok")}, sizes: []int{2},
-		},
 		"each node fails once": {
 			rows:  append(outcomeRows("T", 1_000, "approved", "ok"), outcomeRows("outage", 2_500, "approved", "unavailable")...),
 			sizes: []int{1000, 1000, 1000},
@@ -254,11 +247,6 @@ func testListsOfOutcomes(t *testing.T, mode string) {
 			rows:     []outcomeRow{row("T", "confirmed_fraud", "ok"), row("T", "declined", "ok")},
 			sizes:    []int{1, 1},
 			recorded: []string{"confirmed_fraud", "declined"},
-		},
-		"a retry is not overtaken": {
-			rows:     []outcomeRow{row("elsewhere", "declined", "unavailable"), row("elsewhere", "approved", "unavailable"), row("T", "declined", "ok")},
-			sizes:    []int{2},
-			recorded: []string{"declined"},
 		},
 	} {
 		all.forEach(t, name, func(t *testing.T, d *driver) {

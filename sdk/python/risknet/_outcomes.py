@@ -51,7 +51,6 @@ class OutcomeSender:
         self._nodes = nodes
         self._items = [_Item(*row) for row in outcomes]
         self.outage: RisknetError | None = None  # why nothing more is sent, such as that no node has answered
-        self._postponed: dict[str, RisknetError] = {}  # by id; its later outcomes must not overtake a retry
 
     def run(self) -> list[RisknetError | None]:
         for batch in self._batches():
@@ -73,7 +72,7 @@ class OutcomeSender:
 
     def _send(self, batch: Sequence[_Item]) -> None:
         for item in batch:
-            item.error = self.outage or self._postponed.get(item.id)
+            item.error = self.outage
         if batch := [item for item in batch if not item.error]:
             try:
                 self._call(batch)
@@ -90,19 +89,14 @@ class OutcomeSender:
         for item, result in zip(batch, results, strict=True):
             if len(batch) > 1 and "report fewer outcomes" in result.get("error", ""):
                 crowded.append(item)
-            elif result.get("error") or not result.get("decisions"):  # only v0.10.0 sends both
-                self._fail(item, result.get("error", ""))
+            elif result.get("error") or not result.get("decisions"):
+                why = _request([item]).without_identifiers(result.get("error", ""))
+                item.error = RisknetError(why, "not_recorded")
         self._send_halves(crowded)
 
     def _send_halves(self, batch: Sequence[_Item]) -> None:
         self._send(batch[: len(batch) // 2])
         self._send(batch[len(batch) // 2 :])
-
-    def _fail(self, item: _Item, text: str) -> None:
-        why = _request([item]).without_identifiers(text)
-        item.error = RisknetError(why, "unavailable" if "cannot be reached" in why else "not_recorded")
-        if not item.error.is_refusal:
-            self._postponed[item.id] = item.error
 
     def _fail_or_split(self, batch: Sequence[_Item], error: RisknetError) -> None:
         """A node refuses a whole request for one unreadable identifier, and does not say which."""

@@ -20,8 +20,6 @@ final class OutcomeSender {
 
   private final Nodes nodes;
   private final List<Item> items;
-  /** The errors by id that call for a retry, which the id's later outcomes must not overtake. */
-  private final Map<String, RisknetException> postponed = new HashMap<>();
   /** Why nothing more is sent, such as that no node has answered. */
   RisknetException outage;
 
@@ -88,7 +86,7 @@ final class OutcomeSender {
 
   private void send(List<Item> wanted) {
     for (Item item : wanted) {
-      item.error = outage != null ? outage : postponed.get(item.payment.transactionId());
+      item.error = outage;
     }
     List<Item> batch = filter(wanted, item -> item.error == null);
     if (batch.isEmpty()) {
@@ -115,7 +113,8 @@ final class OutcomeSender {
       if (batch.size() > 1 && text.contains("report fewer outcomes")) {
         crowded.add(batch.get(i));
       } else if (!text.isEmpty() || Json.number(results.get(i), "decisions") == 0) {
-        fail(batch.get(i), text); // v0.10.0 can send an error with decisions
+        String why = request(List.of(batch.get(i))).withoutIdentifiers(text);
+        batch.get(i).error = new RisknetException("not_recorded", why);
       }
     }
     sendHalves(crowded);
@@ -124,15 +123,6 @@ final class OutcomeSender {
   private void sendHalves(List<Item> batch) {
     send(batch.subList(0, batch.size() / 2));
     send(batch.subList(batch.size() / 2, batch.size()));
-  }
-
-  private void fail(Item item, String text) {
-    String why = request(List.of(item)).withoutIdentifiers(text);
-    boolean isNodeMissing = why.contains("cannot be reached");
-    item.error = new RisknetException(isNodeMissing ? "unavailable" : "not_recorded", why);
-    if (isNodeMissing) {
-      postponed.put(item.payment.transactionId(), item.error);
-    }
   }
 
   /** A node refuses a whole request for one unreadable identifier, and does not say which. */
