@@ -473,7 +473,8 @@ type Coverage struct {
 	// The time of the oldest answer.
 	OldestMs int64 `protobuf:"varint,5,opt,name=oldest_ms,json=oldestMs,proto3" json:"oldest_ms,omitempty"`
 	// See ListDecisionsResponse.
-	OutcomesFromMs int64 `protobuf:"varint,6,opt,name=outcomes_from_ms,json=outcomesFromMs,proto3" json:"outcomes_from_ms,omitempty"`
+	OutcomesFromMs int64             `protobuf:"varint,6,opt,name=outcomes_from_ms,json=outcomesFromMs,proto3" json:"outcomes_from_ms,omitempty"`
+	Missing        []*MissingHistory `protobuf:"bytes,7,rep,name=missing,proto3" json:"missing,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -548,6 +549,13 @@ func (x *Coverage) GetOutcomesFromMs() int64 {
 		return x.OutcomesFromMs
 	}
 	return 0
+}
+
+func (x *Coverage) GetMissing() []*MissingHistory {
+	if x != nil {
+		return x.Missing
+	}
+	return nil
 }
 
 type FindAnswersRequest struct {
@@ -779,7 +787,7 @@ const file_risknet_v1_activity_proto_rawDesc = "" +
 	"\bpayments\x18\x02 \x01(\rR\bpayments\x12\x16\n" +
 	"\x06frauds\x18\x03 \x01(\rR\x06frauds\x12\x14\n" +
 	"\x05links\x18\x04 \x01(\rR\x05links\x12\x16\n" +
-	"\x06listed\x18\x05 \x01(\bR\x06listed\"\xda\x01\n" +
+	"\x06listed\x18\x05 \x01(\bR\x06listed\"\x90\x02\n" +
 	"\bCoverage\x12 \n" +
 	"\fkept_from_ms\x18\x01 \x01(\x03R\n" +
 	"keptFromMs\x12(\n" +
@@ -787,7 +795,8 @@ const file_risknet_v1_activity_proto_rawDesc = "" +
 	"\bleft_out\x18\x03 \x01(\x04R\aleftOut\x12 \n" +
 	"\vunreachable\x18\x04 \x03(\tR\vunreachable\x12\x1b\n" +
 	"\toldest_ms\x18\x05 \x01(\x03R\boldestMs\x12(\n" +
-	"\x10outcomes_from_ms\x18\x06 \x01(\x03R\x0eoutcomesFromMs\"\xa1\x01\n" +
+	"\x10outcomes_from_ms\x18\x06 \x01(\x03R\x0eoutcomesFromMs\x124\n" +
+	"\amissing\x18\a \x03(\v2\x1a.risknet.v1.MissingHistoryR\amissing\"\xa1\x01\n" +
 	"\x12FindAnswersRequest\x12/\n" +
 	"\bsubjects\x18\x01 \x03(\v2\x13.risknet.v1.SubjectR\bsubjects\x12\x16\n" +
 	"\x06limits\x18\x02 \x03(\rR\x06limits\x12\x1d\n" +
@@ -831,6 +840,7 @@ var file_risknet_v1_activity_proto_goTypes = []any{
 	(*Subject)(nil),             // 9: risknet.v1.Subject
 	(*Decision)(nil),            // 10: risknet.v1.Decision
 	(*OwnList)(nil),             // 11: risknet.v1.OwnList
+	(*MissingHistory)(nil),      // 12: risknet.v1.MissingHistory
 }
 var file_risknet_v1_activity_proto_depIdxs = []int32{
 	9,  // 0: risknet.v1.GetActivityRequest.subject:type_name -> risknet.v1.Subject
@@ -845,19 +855,20 @@ var file_risknet_v1_activity_proto_depIdxs = []int32{
 	11, // 9: risknet.v1.SubjectActivity.own_lists:type_name -> risknet.v1.OwnList
 	4,  // 10: risknet.v1.Parties.first:type_name -> risknet.v1.Party
 	9,  // 11: risknet.v1.Party.subject:type_name -> risknet.v1.Subject
-	9,  // 12: risknet.v1.FindAnswersRequest.subjects:type_name -> risknet.v1.Subject
-	8,  // 13: risknet.v1.FindAnswersResponse.found:type_name -> risknet.v1.FoundAnswers
-	5,  // 14: risknet.v1.FindAnswersResponse.coverage:type_name -> risknet.v1.Coverage
-	10, // 15: risknet.v1.FoundAnswers.answers:type_name -> risknet.v1.Decision
-	0,  // 16: risknet.v1.Activity.GetActivity:input_type -> risknet.v1.GetActivityRequest
-	6,  // 17: risknet.v1.Activity.FindAnswers:input_type -> risknet.v1.FindAnswersRequest
-	1,  // 18: risknet.v1.Activity.GetActivity:output_type -> risknet.v1.SubjectActivity
-	7,  // 19: risknet.v1.Activity.FindAnswers:output_type -> risknet.v1.FindAnswersResponse
-	18, // [18:20] is the sub-list for method output_type
-	16, // [16:18] is the sub-list for method input_type
-	16, // [16:16] is the sub-list for extension type_name
-	16, // [16:16] is the sub-list for extension extendee
-	0,  // [0:16] is the sub-list for field type_name
+	12, // 12: risknet.v1.Coverage.missing:type_name -> risknet.v1.MissingHistory
+	9,  // 13: risknet.v1.FindAnswersRequest.subjects:type_name -> risknet.v1.Subject
+	8,  // 14: risknet.v1.FindAnswersResponse.found:type_name -> risknet.v1.FoundAnswers
+	5,  // 15: risknet.v1.FindAnswersResponse.coverage:type_name -> risknet.v1.Coverage
+	10, // 16: risknet.v1.FoundAnswers.answers:type_name -> risknet.v1.Decision
+	0,  // 17: risknet.v1.Activity.GetActivity:input_type -> risknet.v1.GetActivityRequest
+	6,  // 18: risknet.v1.Activity.FindAnswers:input_type -> risknet.v1.FindAnswersRequest
+	1,  // 19: risknet.v1.Activity.GetActivity:output_type -> risknet.v1.SubjectActivity
+	7,  // 20: risknet.v1.Activity.FindAnswers:output_type -> risknet.v1.FindAnswersResponse
+	19, // [19:21] is the sub-list for method output_type
+	17, // [17:19] is the sub-list for method input_type
+	17, // [17:17] is the sub-list for extension type_name
+	17, // [17:17] is the sub-list for extension extendee
+	0,  // [0:17] is the sub-list for field type_name
 }
 
 func init() { file_risknet_v1_activity_proto_init() }

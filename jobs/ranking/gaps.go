@@ -17,6 +17,8 @@ type Gaps struct {
 	CompleteFromMs int64    // earlier decisions of the period were deleted
 	ReadFromMs     int64    // earlier decisions were not read, because there are too many
 
+	Missing []*apiv1.MissingHistory
+
 	LacksIndex bool // a node has no token index
 	Uncounted  int  // merchants that could not be ranked by their share in time
 
@@ -32,7 +34,7 @@ func (t *Table) readCoverage(ctx context.Context, node stored.Searcher, advice s
 	request := &apiv1.ListDecisionsRequest{FromMs: t.FromMs, Advice: advice, Limit: 1}
 	_, err := node.Decisions(ctx, request, func(page *apiv1.ListDecisionsResponse) error {
 		t.addUnreachable(page.Unreachable)
-		t.LeftOut = max(t.LeftOut, page.LeftOut) // each page counts the whole period
+		t.LeftOut, t.Missing = max(t.LeftOut, page.LeftOut), page.Missing // each page describes the whole period
 		if page.KeptFromMs > t.FromMs {
 			t.CompleteFromMs = max(t.CompleteFromMs, page.KeptFromMs)
 		}
@@ -50,6 +52,9 @@ func (t *Table) Warnings(formatTime func(int64) string) (texts []i18n.Text) {
 	}
 	add(t.Order == ByPayers, i18n.Textf("Payments cannot be counted, so merchants are ranked by payers, without a share."))
 	add(len(t.Unreachable) > 0, i18n.Textf("Not all decisions of %s have been copied to this node yet.", strings.Join(t.Unreachable, ", ")))
+	for _, m := range t.Missing {
+		texts = append(texts, i18n.Textf("Note: %s.", stored.DescribeMissing(m, formatTime)))
+	}
 	add(t.CompleteFromMs != 0, i18n.Textf("Some decisions from before %s were deleted.", formatTime(t.CompleteFromMs)))
 	add(t.LeftOut > 0, i18n.Textf("Decisions that a busy or full node did not store: %s.", i18n.Number(t.LeftOut)))
 	add(t.LacksIndex, i18n.Textf("Counting requires your own nodes, each with the journal turned on."))

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/api/activity"
+	"github.com/risknet/risknet/api/stored"
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/console/internal/columnchart"
 	"github.com/risknet/risknet/console/internal/payments"
@@ -132,6 +133,9 @@ func figuresOf(pc *web.Page, all, stopped, frauds paymentSum) []web.Stat {
 func gapsOf(pc *web.Page, c *apiv1.Coverage) (gaps []string) {
 	if names := c.GetUnreachable(); len(names) > 0 {
 		gaps = append(gaps, pc.Translate("Not all decisions of %s have been copied to this node yet.", strings.Join(names, ", ")))
+	}
+	for _, m := range c.GetMissing() {
+		gaps = append(gaps, pc.Translate("Note: %s.", stored.DescribeMissing(m, web.FormatTime)))
 	}
 	if from := c.GetSearchedFromMs(); from > 0 {
 		gaps = append(gaps, pc.Translate("These figures are complete only from %s onward, because earlier decisions were recorded under another token key or without the journal. Search for the identifier, or click “View all”.",

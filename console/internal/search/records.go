@@ -116,7 +116,7 @@ func (h *Handlers) searchActivity(ctx context.Context, subject *apiv1.Subject) (
 	_, err := h.Node.Decisions(ctx, request, func(page *apiv1.ListDecisionsResponse) error {
 		answers = append(answers, page.Decisions...)
 		coverage.KeptFromMs, coverage.SearchedFromMs, coverage.LeftOut = page.KeptFromMs, page.SearchedFromMs, page.LeftOut
-		coverage.OutcomesFromMs = page.OutcomesFromMs
+		coverage.OutcomesFromMs, coverage.Missing = page.OutcomesFromMs, page.Missing
 		coverage.Unreachable = append(coverage.Unreachable, page.Unreachable...)
 		return nil
 	})

@@ -101,7 +101,7 @@ func newMerchantTable(pc *web.Page, t *ranking.Table, rows web.Table[*ranking.Ro
 		Period:   pc.Translate("Last %d days, as of %s", ranking.Days, pc.FormatDayTimeMillis(t.ToMs)),
 		Warnings: pc.FormatAll(t.Warnings(pc.FormatDayTimeMillis)),
 	}
-	view.isIncomplete = len(t.Unreachable) > 0 || t.LeftOut > 0 || t.ReadFromMs > 0 || t.CompleteFromMs > 0
+	view.isIncomplete = len(t.Unreachable)+len(t.Missing) > 0 || t.LeftOut > 0 || t.ReadFromMs > 0 || t.CompleteFromMs > 0
 	if t.IsFlagged {
 		view.Title, view.IsFlagged = pc.Translate("Flagged merchants"), true
 		view.Link += "?view=flagged"

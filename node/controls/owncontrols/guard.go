@@ -188,6 +188,8 @@ func (g *Guard) Status() *apiv1.OwnControls {
 			"serves":   fmt.Sprint(slices.Sorted(slices.Values(g.env.Config.Serves))),
 			"stale":    fmt.Sprint(g.env.Config.Stale),
 			"dynamics": fmt.Sprint(g.env.Config.Dynamics),
+			// Each node may have its own retention, but one without decisions leaves a hole in the others' history.
+			"decisions.keep": map[bool]string{false: "0"}[g.env.Config.Decisions.AreStored()],
 		},
 	}
 	for _, s := range g.siblings {

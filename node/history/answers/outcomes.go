@@ -4,11 +4,13 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"math"
 	"time"
 
 	"google.golang.org/grpc/status"
 
 	"github.com/risknet/risknet/api/rpcerror"
+	"github.com/risknet/risknet/api/stored"
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/loop"
@@ -66,10 +68,26 @@ func (s *Service) ReportOutcomes(ctx context.Context, req *apiv1.ReportOutcomesR
 	for i, result := range results {
 		response.Results[i] = &apiv1.PaymentOutcomeResult{Decisions: result.Decisions, OnlyFinding: result.IsOnlyFinding, Waiting: result.IsWaiting}
 		if result.Err != nil {
-			response.Results[i].Error = rpcerror.Redact(result.Err.Error())
+			response.Results[i].Error = rpcerror.Redact(s.addLostPeriod(result.Err, req.Outcomes[i]).Error())
 		}
 	}
 	return response, nil
+}
+
+// addLostPeriod names the last loss of history in the error of an outcome whose payment was not found.
+func (s *Service) addLostPeriod(err error, o *apiv1.PaymentOutcome) error {
+	notFound, ok := errors.AsType[*decisions.NotFoundError](err)
+	if !ok {
+		return err
+	}
+	from, to := o.PaidFromMs, cmp.Or(o.PaidToMs, math.MaxInt64)
+	if id, err := decisions.ParseID(o.DecisionId); err == nil {
+		from, to = id.Time(), id.Time()+clockSkew
+	}
+	if lost := s.Coverage(from, to).Lost(); len(lost) > 0 {
+		return notFound.With(stored.DescribeMissing(lost[len(lost)-1], apiv1.FormatMillis))
+	}
+	return err
 }
 
 func validateOutcomes(req *apiv1.ReportOutcomesRequest) error {

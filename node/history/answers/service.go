@@ -65,10 +65,11 @@ func (s *Service) GetDecision(ctx context.Context, req *apiv1.GetDecisionRequest
 	return d, LookupError(err)
 }
 
+const clockSkew = 5_000 // milliseconds
+
 // explainMissing adds to an error that the history lacks the time of a decision, if it does.
 func (s *Service) explainMissing(id decisions.ID, notFound *decisions.NotFoundError) error {
-	const clockSkew = 5_000
-	coverage := s.coverage(id.Time(), id.Time()+clockSkew)
+	coverage := s.Coverage(id.Time(), id.Time()+clockSkew)
 	absent := coverage.Uncopied
 	for _, m := range coverage.Missing {
 		if m.SilentNode == "" {
@@ -82,10 +83,10 @@ func (s *Service) explainMissing(id decisions.ID, notFound *decisions.NotFoundEr
 	return LookupError(notFound)
 }
 
-// coverage is [copies.Keeper.Coverage], with the time before a lost disk if nothing has come back.
-func (s *Service) coverage(from, to int64) copies.Coverage {
+// Coverage is [copies.Keeper.Coverage], with the time before a lost disk if nothing has come back.
+func (s *Service) Coverage(from, to int64) copies.Coverage {
 	c := s.Copies.Coverage(from, to)
-	if s.LostAt == nil || !s.Copies.IsAlone() {
+	if s.LostAt == nil || s.Archive == nil || !s.Copies.IsAlone() {
 		return c
 	}
 	oldest := s.Archive.OldestTime()
@@ -125,7 +126,7 @@ func (s *Service) ListDecisions(ctx context.Context, req *apiv1.ListDecisionsReq
 	if req.After == "" {
 		s.Copies.CatchUp(ctx)
 	}
-	coverage := s.coverage(req.FromMs, cmp.Or(req.ToMs, math.MaxInt64))
+	coverage := s.Coverage(req.FromMs, cmp.Or(req.ToMs, math.MaxInt64))
 	page, err := s.Archive.List(ctx, filter)
 	if err != nil {
 		return nil, LookupError(err)

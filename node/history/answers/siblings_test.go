@@ -2,10 +2,11 @@ package answers
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
+	"math"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -17,6 +18,7 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/risknet/risknet/api/stored"
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/node/base/config"
@@ -43,8 +45,16 @@ func (s *sibling) Invoke(ctx context.Context, _ string, req, reply any, _ ...grp
 
 // startSiblings must be called in a bubble of package synctest.
 func startSiblings(t *testing.T) (n1, n2 *sibling) {
-	records := []*risk.NodeRecord{{Node: risk.ID{0}, Name: "n1", Institution: "acme"}, {Node: risk.ID{1}, Name: "n2", Institution: "acme"}}
-	nodes := []*sibling{{t: t}, {t: t}}
+	nodes := startNodes(t, "n1", "n2")
+	return nodes[0], nodes[1]
+}
+
+func startNodes(t *testing.T, names ...string) (nodes []*sibling) {
+	var records []*risk.NodeRecord
+	for i, name := range names {
+		records = append(records, &risk.NodeRecord{Node: risk.ID{byte(i)}, Name: name, Institution: "acme"})
+		nodes = append(nodes, &sibling{t: t})
+	}
 	for i, n := range nodes {
 		settings, e := config.Default(), newEnv()
 		settings.Name, settings.Data = records[i].Name, t.TempDir()
@@ -67,12 +77,14 @@ func startSiblings(t *testing.T) (n1, n2 *sibling) {
 	}
 	t.Cleanup(func() {
 		running.Wait()
-		if err := errors.Join(nodes[0].Close(), nodes[1].Close()); err != nil {
-			t.Error(err)
+		for _, n := range nodes {
+			if err := n.Close(); err != nil {
+				t.Error(err)
+			}
 		}
 	})
 	passTime()
-	return nodes[0], nodes[1]
+	return nodes
 }
 
 // passTime lets the nodes finish their rounds, in fake time.
@@ -167,6 +179,22 @@ func TestOutcomeWaitsForTheNodeThatHasItsPayment(t *testing.T) {
 		}
 		if result := n2.report("T-3", "declined"); result.Decisions != 0 || result.Waiting || result.Error == "" {
 			t.Errorf("an unknown payment while both nodes run: got %v", result)
+		}
+	})
+}
+
+func TestRefusedOutcomeNamesTheLossOfALoneNodesHistory(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := startNodes(t, "n1")[0]
+		lostAt := time.Now().UnixMilli()
+		n.LostAt = func() int64 { return lostAt }
+		passTime()
+		lost := &apiv1.MissingHistory{ToMs: lostAt}
+		if got := n.Coverage(0, math.MaxInt64).Lost(); len(got) != 1 || !proto.Equal(got[0], lost) {
+			t.Errorf("got %v, want %v", got, lost)
+		}
+		if got := n.report("T-1", "declined").Error; !strings.HasSuffix(got, stored.DescribeMissing(lost, apiv1.FormatMillis).String()) {
+			t.Errorf("got %q", got)
 		}
 	})
 }

@@ -130,6 +130,11 @@ type Coverage struct {
 	Missing  []*apiv1.MissingHistory
 }
 
+// Lost returns the periods in Missing whose records will not come.
+func (c Coverage) Lost() []*apiv1.MissingHistory {
+	return slices.DeleteFunc(slices.Clone(c.Missing), func(m *apiv1.MissingHistory) bool { return m.SilentNode != "" })
+}
+
 // Coverage describes the period from <= time < to, in Unix milliseconds.
 func (k *Keeper) Coverage(from, to int64) (c Coverage) {
 	var lost []*apiv1.LostPeriod

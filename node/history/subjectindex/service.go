@@ -53,7 +53,8 @@ func (s *Service) GetActivity(ctx context.Context, req *apiv1.GetActivityRequest
 	}
 	summary.OwnLists = s.Lists.ImportsWith(keysOf(subject))
 	summary.Coverage = found.Coverage
-	summary.Coverage.Unreachable = s.Answers.Copies.Coverage(0, math.MaxInt64).Uncopied
+	coverage := s.Answers.Coverage(0, math.MaxInt64)
+	summary.Coverage.Unreachable, summary.Coverage.Missing = coverage.Uncopied, coverage.Missing
 	return summary.SubjectActivity, nil
 }
 

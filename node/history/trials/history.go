@@ -7,6 +7,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/node/history/answers"
+	"github.com/risknet/risknet/node/history/copies"
 	"github.com/risknet/risknet/node/serving/checklog"
 	"github.com/risknet/risknet/node/serving/decisions"
 )
@@ -81,9 +82,12 @@ func (h *mergedHistory) each(ctx context.Context, period *apiv1.ReadHistoryReque
 	}
 }
 
-// uncopiedNodes returns the siblings whose records of a period are known to be missing.
-func (s *Service) uncopiedNodes(reach *apiv1.Reach) (missing []*apiv1.Missing) {
-	for _, name := range s.answers.Copies.Coverage(reach.FromMs, reach.ToMs).Uncopied {
+// missingNodes returns the nodes whose records of a period are known to be missing. The hub may read the reasons.
+func (s *Service) missingNodes(coverage copies.Coverage) (missing []*apiv1.Missing) {
+	if len(coverage.Lost()) > 0 {
+		missing = append(missing, newMissing(s.Config.Name, i18n.Textf("may have lost decisions of this period")))
+	}
+	for _, name := range coverage.Uncopied {
 		reason := i18n.Textf(unreachableReason)
 		if s.answers.Copies.IsAnswering(name) {
 			reason = i18n.Textf("is still being copied")

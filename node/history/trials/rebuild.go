@@ -80,6 +80,8 @@ type rebuild struct {
 	throttle pacer
 	started  time.Time
 	limit    time.Duration
+
+	lacksCopies bool
 }
 
 func (s *Service) tryOnMergedHistory(ctx context.Context, trial *Trial, req *apiv1.TryRulesRequest) (*apiv1.TrialResult, error) {
@@ -111,7 +113,8 @@ func (r *rebuild) prepare(ctx context.Context, req *apiv1.TryRulesRequest) (err 
 	}
 	oldest, keptFrom := min(r.reach.ToMs, cmp.Or(r.history.survey.OldestMs, r.reach.ToMs)), r.history.survey.KeptFromMs
 	r.plan = planReplay(r.history.survey.MarksMs, req.FromMs, lookBack, budget)
-	r.reach.Missing = r.uncopiedNodes(&apiv1.Reach{FromMs: r.plan.countFrom, ToMs: r.reach.ToMs})
+	coverage := r.answers.Coverage(r.plan.countFrom, r.reach.ToMs)
+	r.reach.Missing, r.lacksCopies = r.missingNodes(coverage), len(coverage.Uncopied) > 0
 	r.reach.FromMs, r.reach.Cut = cmp.Or(r.plan.tryFrom, oldest), r.plan.cut
 	if keptFrom > r.plan.tryFrom {
 		r.reach.FromMs, r.reach.Cut = min(keptFrom, r.reach.ToMs), "kept"
@@ -143,7 +146,7 @@ func (r *rebuild) replayChecks(ctx context.Context) {
 			r.reach.ToMs, r.reach.EndedEarly = max(record.AtMs, r.reach.FromMs), true
 			return false
 		}
-		if len(r.reach.Missing) > 0 {
+		if r.lacksCopies {
 			counters.gaps.extend(gapNode, record.AtMs)
 		}
 		counters.now = record.AtMs

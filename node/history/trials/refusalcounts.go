@@ -247,7 +247,7 @@ func (s *Service) countLocalRefusals(ctx context.Context, institution string) (*
 	counter.setPacer(&throttle)
 	result := counter.result()
 	reach.Payments = result.Reach.Payments
-	reach.OutcomesDeleted, reach.Missing = archive.OutcomesSince() > reach.FromMs, s.uncopiedNodes(reach)
+	reach.OutcomesDeleted, reach.Missing = archive.OutcomesSince() > reach.FromMs, s.missingNodes(s.answers.Coverage(reach.FromMs, reach.ToMs))
 	result.Reach = reach
 	return result, nil
 }

@@ -154,7 +154,7 @@ func (s *Service) processAnswers(ctx context.Context, institution string, req ti
 	case retainedFrom > req.GetFromMs():
 		reach.FromMs, reach.Cut = max(retainedFrom, coveredFrom), "kept" // cut short because older answers were deleted
 	}
-	reach.OutcomesDeleted, reach.Missing = archive.OutcomesSince() > reach.FromMs, s.uncopiedNodes(reach)
+	reach.OutcomesDeleted, reach.Missing = archive.OutcomesSince() > reach.FromMs, s.missingNodes(s.answers.Coverage(reach.FromMs, reach.ToMs))
 	reach.LeftOut, err = archive.CountMissing(ctx, reach.FromMs, reach.ToMs)
 	return err
 }

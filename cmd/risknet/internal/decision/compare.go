@@ -19,6 +19,8 @@ type comparisonJSON struct {
 	First        string `json:"first,omitempty"`
 	Last         string `json:"last,omitempty"`
 	CompleteFrom string `json:"complete_from,omitempty"`
+
+	Missing []missingJSON `json:"missing,omitempty"`
 }
 
 func newDecisionCompareCommand() *cobra.Command {
@@ -52,9 +54,10 @@ exceptions.
 JSON:
 {"all","stopped","by_rule":[{"rule","mode","matched","alone"}],"old_system":{"both","only_old",
 "only_risknet","none"},"first","last","answers","other_checks","without_transaction_id",
-"without_outcome","without_old_decision","young","enforced","unreachable","left_out","complete_from"}.
-Each group of payments is {"frauds","good","neither"}, each with "payments" and "amounts" in minor
-units. Decisions are missing if "unreachable", "left_out" or "complete_from" has a value.`,
+"without_outcome","without_old_decision","young","enforced","unreachable","missing","left_out",
+"complete_from"}. Each group of payments is {"frauds","good","neither"}, each with "payments" and
+"amounts" in minor units. Decisions are missing if "unreachable", "missing", "left_out" or
+"complete_from" has a value.`,
 		Example: "  risknet decision compare\n  risknet decision compare --since 90d --until 28d -o json",
 		Args:    cobra.NoArgs,
 	}
@@ -87,6 +90,7 @@ func emitComparison(cmd *cobra.Command, result *comparison.Result) error {
 		First:        cli.TimeText(result.FirstMs),
 		Last:         cli.TimeText(result.LastMs),
 		CompleteFrom: cli.TimeText(result.CompleteFromMs),
+		Missing:      newMissingJSON(result.Missing),
 	}
 	err := cli.Emit(cmd, out, func(w io.Writer) { printComparison(w, result) })
 	cli.NoteTableWarnings(cmd, result.Warnings(cli.LocalTime)) // last, so that they do not scroll away

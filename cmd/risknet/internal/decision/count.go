@@ -11,6 +11,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/sys/wallclock"
 )
@@ -74,6 +75,12 @@ With -o ndjson, each hour is printed on its own line.`,
 			if err != nil {
 				return err
 			}
+			noteMissing := func(page *apiv1.ListDecisionsResponse) error {
+				shared.NoteMissingDecisions(cmd, &apiv1.ListDecisionsResponse{Missing: page.Missing}, false)
+				return nil
+			}
+			// A node that keeps no decisions refuses this, and knows of no loss.
+			_, _ = c.Decisions(cmd.Context(), &apiv1.ListDecisionsRequest{FromMs: from, Limit: 1}, noteMissing)
 			return emitCounts(cmd, counts)
 		})
 	}

@@ -92,6 +92,13 @@ type missingJSON struct {
 	SilentNode string `json:"silent_node,omitempty"`
 }
 
+func newMissingJSON(missing []*apiv1.MissingHistory) (out []missingJSON) {
+	for _, m := range missing {
+		out = append(out, missingJSON{cli.TimeText(m.FromMs), cli.TimeText(m.ToMs), m.SilentNode})
+	}
+	return out
+}
+
 func newDecisionListCommand() *cobra.Command {
 	var o decisionFilter
 	cmd := &cobra.Command{
@@ -162,9 +169,7 @@ func emitDecisions(cmd *cobra.Command, decisions []*apiv1.Decision, next string,
 		SearchedFrom: cli.TimeText(lastPage.SearchedFromMs),
 		OutcomesFrom: cli.TimeText(lastPage.OutcomesFromMs),
 	}
-	for _, m := range lastPage.Missing {
-		out.Missing = append(out.Missing, missingJSON{cli.TimeText(m.FromMs), cli.TimeText(m.ToMs), m.SilentNode})
-	}
+	out.Missing = newMissingJSON(lastPage.Missing)
 	for _, d := range decisions {
 		out.Decisions = append(out.Decisions, newDecisionJSON(d))
 	}
