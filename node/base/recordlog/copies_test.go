@@ -471,7 +471,7 @@ func TestCursorContinuesAfterTheOriginGetsItsRecordsBack(t *testing.T) {
 	a.start()
 	all = append(all, a.write(100)...)
 	a.catchUp(b)
-	a.NoteGivenBack(all[0])
+	a.NoteGivenBack(all[0], 0)
 	a.sync()
 	r.readAll(a)
 	requireTimes(t, "following", r.read, all)

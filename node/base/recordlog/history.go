@@ -71,6 +71,8 @@ type history struct {
 	CopyingSince int64 `json:"copying_since,omitempty"`
 	// Debt is Log.debt after a clean Close, and otherwise zero.
 	Debt int64 `json:"debt,omitempty"`
+	// Uncopied has the spans of [Log.NoteUncopied].
+	Uncopied []Gap `json:"uncopied,omitempty"`
 }
 
 func (h history) current() run { return h.Runs[len(h.Runs)-1] }
@@ -105,7 +107,7 @@ func loadHistory(dir string) (history, error) {
 func (l *Log) currentHistory() (h history, changes int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return history{l.history.Runs, l.removedEnd, l.removedUntil, l.history.CopyingSince, 0}, l.historyChanges
+	return history{l.history.Runs, l.removedEnd, l.removedUntil, l.history.CopyingSince, 0, l.history.Uncopied}, l.historyChanges
 }
 
 func (h history) save(dir string) error {
@@ -261,7 +263,8 @@ func (l *Log) addBackup(dir string, savedAt int64) error {
 
 // NoteGivenBack updates the gaps after a [Source] has sent all that it has of this node's earlier records. That node has
 // followed this one since a time, or zero. So it has all records of a loss that came later, except the last moment's.
-func (l *Log) NoteGivenBack(followedSince int64) {
+// newest is the time of the newest record that it has given back to any log, because they are copied together.
+func (l *Log) NoteGivenBack(followedSince, newest int64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	runs, lane := slices.Clone(l.history.Runs), l.laneOf(l.opts.Node)
@@ -273,7 +276,7 @@ func (l *Log) NoteGivenBack(followedSince int64) {
 		r.Gaps = slices.Clone(r.Gaps)
 		for j := range r.Gaps {
 			if gap := &r.Gaps[j]; gap.Cause == SetBack {
-				r.EndedAt = max(r.EndedAt, gap.narrow(lane, followedSince))
+				r.EndedAt = max(r.EndedAt, gap.narrow(lane, followedSince, newest))
 			}
 		}
 	}
@@ -282,7 +285,10 @@ func (l *Log) NoteGivenBack(followedSince int64) {
 }
 
 // narrow returns the time up to which the records of the gap are back.
-func (g *Gap) narrow(givenBack []*segment, followedSince int64) int64 {
+func (g *Gap) narrow(givenBack []*segment, followedSince, newest int64) int64 {
+	if newest < g.To {
+		g.From = max(g.From, newest)
+	}
 	for _, s := range givenBack {
 		if s.newest < g.To {
 			g.From = max(g.From, s.newest)
@@ -293,6 +299,14 @@ func (g *Gap) narrow(givenBack []*segment, followedSince int64) int64 {
 	}
 	g.Cause = UncleanStop
 	return g.To
+}
+
+// NoteUncopied records that another node may have written records in a span, which will never be copied.
+func (l *Log) NoteUncopied(from, to int64) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.history.Uncopied = appendGap(slices.Clone(l.history.Uncopied), Gap{from, to, Deleted})
+	l.historyChanges++
 }
 
 // OwnSince returns when the log's directory was first used. Earlier records of this node come from a backup or a copy.
@@ -329,7 +343,8 @@ func (l *Log) Gaps() (gaps []Gap) {
 
 // LostPeriods returns the unexpired gaps that are more than the moment of a crash.
 func (l *Log) LostPeriods() (lost []*apiv1.LostPeriod) {
-	for _, gap := range l.Gaps() {
+	h, _ := l.currentHistory()
+	for _, gap := range append(l.Gaps(), h.Uncopied...) {
 		if gap.Cause.IsCertain() && gap.To >= l.retentionCutoff() {
 			lost = append(lost, &apiv1.LostPeriod{FromMs: gap.From, ToMs: gap.To})
 		}

@@ -179,17 +179,18 @@ func (g *Guard) Lag() (lag time.Duration) {
 func (g *Guard) Status() *apiv1.OwnControls {
 	g.mu.Lock()
 	defer g.mu.Unlock()
+	decisions := &g.env.Config.Decisions
 	status := &apiv1.OwnControls{
 		Missing:   g.loss.Lack != nil,
 		NoBackups: g.env.Config.Backup.Dir == "",
 		NoEditors: len(g.env.Config.Editors) == 0,
 		SharedSettings: map[string]string{
-			"editors":  fmt.Sprint(slices.Sorted(slices.Values(g.env.Config.Editors))),
-			"serves":   fmt.Sprint(slices.Sorted(slices.Values(g.env.Config.Serves))),
-			"stale":    fmt.Sprint(g.env.Config.Stale),
-			"dynamics": fmt.Sprint(g.env.Config.Dynamics),
-			// Each node may have its own retention, but one without decisions leaves a hole in the others' history.
-			"decisions.keep": map[bool]string{false: "0"}[g.env.Config.Decisions.AreStored()],
+			"editors":           fmt.Sprint(slices.Sorted(slices.Values(g.env.Config.Editors))),
+			"serves":            fmt.Sprint(slices.Sorted(slices.Values(g.env.Config.Serves))),
+			"stale":             fmt.Sprint(g.env.Config.Stale),
+			"dynamics":          fmt.Sprint(g.env.Config.Dynamics),
+			"decisions.keep":    fmt.Sprint(decisions.Keep, decisions.KeepAllowed, decisions.AreStored()),
+			"decisions.allowed": fmt.Sprint(decisions.Allowed),
 		},
 	}
 	for _, s := range g.siblings {

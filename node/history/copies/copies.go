@@ -11,6 +11,7 @@
 package copies
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -42,11 +43,15 @@ type Keeper struct {
 
 	mu        sync.Mutex
 	followers map[risk.ID]*follower
+	replaced  map[string]int64 // since when a removed node was followed, by its name
 }
 
 // New returns a Keeper. A log must come after those that its records refer to. Without logs, it copies nothing.
 func New(e *env.Env, logs ...Log) *Keeper {
-	return &Keeper{Copied: make(chan struct{}, 1), env: e, logs: logs, wake: make(chan struct{}, 1), followers: map[risk.ID]*follower{}}
+	return &Keeper{
+		Copied: make(chan struct{}, 1), env: e, logs: logs, wake: make(chan struct{}, 1),
+		followers: map[risk.ID]*follower{}, replaced: map[string]int64{},
+	}
 }
 
 // Run follows each sibling until ctx is done.
@@ -91,13 +96,26 @@ func (k *Keeper) current() (followers []*follower, areKnown bool) {
 	}
 	maps.DeleteFunc(k.followers, func(_ risk.ID, f *follower) bool {
 		isRemoved := err == nil && !slices.Contains(followers, f)
-		if isRemoved && f.stop != nil {
-			f.stop()
+		if isRemoved {
+			k.end(f)
 		}
 		return isRemoved
 	})
 	slices.SortFunc(followers, func(a, b *follower) int { return strings.Compare(a.name, b.name) })
 	return followers, areKnown
+}
+
+// end stops following a removed node. If that was silent, it may have been cut off and have gone on answering checks.
+// The caller holds k.mu.
+func (k *Keeper) end(f *follower) {
+	if f.stop != nil {
+		f.stop()
+	}
+	p, now := f.progress(), k.env.Now().UnixMilli()
+	if from := cmp.Or(p.untilMs, k.newestRecordOf(f.name)); from != 0 && now-from > 2*maxSilence.Milliseconds() {
+		k.logs[0].NoteUncopied(from, now)
+	}
+	k.replaced[f.name] = p.followedMs
 }
 
 // followerOf requires k.mu.
@@ -122,7 +140,9 @@ func (k *Keeper) CopyLogs(_ context.Context, req *apiv1.CopyLogsRequest) (resp *
 	}
 	if f := k.find(req.Node); f != nil {
 		p := f.progress()
-		resp.FollowedSinceMs = p.followedMs
+		k.mu.Lock()
+		resp.FollowedSinceMs = cmp.Or(k.replaced[f.name], p.followedMs)
+		k.mu.Unlock()
 		if siblings.IsNoAnswer(p.err) {
 			signal(f.wake) // it is back
 		}

@@ -227,6 +227,26 @@ func TestSilentSiblingDelaysNoCall(t *testing.T) {
 	}
 }
 
+func TestSilenceOfARemovedNodeStaysMissing(t *testing.T) {
+	for _, isCutOff := range []bool{true, false} {
+		inNetwork(t, func(t *testing.T, net *network) {
+			first, second := net.startTwo()
+			cutAt := time.Now().UnixMilli()
+			if isCutOff {
+				net.setFault("a1", isDown)
+			}
+			first.write("x")
+			pass(time.Minute)
+			net.remove("a1")
+			pass(time.Minute)
+			lost := second.Coverage(0, math.MaxInt64).Lost()
+			if isCutOff != (len(lost) > 0) || isCutOff && (lost[0].FromMs > cutAt || lost[0].FromMs < cutAt-1000 || lost[0].ToMs < cutAt+60_000) {
+				t.Errorf("cut off at %d (%t): got the lost periods %v", cutAt, isCutOff, lost)
+			}
+		})
+	}
+}
+
 func TestNodeGetsItsRecordsBackAfterTheLossOfItsDisk(t *testing.T) {
 	inNetwork(t, func(t *testing.T, net *network) {
 		first, second := net.startTwo()

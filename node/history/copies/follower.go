@@ -102,7 +102,7 @@ func (f *follower) run(ctx context.Context) {
 			wait = f.pauseForChecks(time.Since(answered))
 		case !isGivenBack:
 			for _, log := range f.logs {
-				log.NoteGivenBack(resp.FollowedSinceMs)
+				log.NoteGivenBack(resp.FollowedSinceMs, f.newestRecordOf(f.env.Config.Name))
 			}
 			isGivenBack = true
 			fallthrough

@@ -95,7 +95,7 @@ func TestGapsAreReadOnceForAllOutcomes(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for i, want := range []string{`500 "allow" decisions were not stored`, "this node was too busy at the time"} {
+	for i, want := range []string{`500 "allow" decisions were not stored`, "a node was too busy at the time"} {
 		if got := results[i].Err; got == nil || !strings.Contains(got.Error(), want) {
 			t.Errorf("got %v, want %q", got, want)
 		}

@@ -164,7 +164,7 @@ func (a *Archive) notFoundError(ctx context.Context, gaps gapReader, answeredAt 
 	case lost > 0:
 		return newNotFoundError(message, i18n.Textf("the decision may have been lost because this node's disk was full or too slow at the time"))
 	case skipped > 0:
-		return newNotFoundError(message, i18n.Textf("this node was too busy at the time to store every \"allow\" decision, so it may have skipped this one"))
+		return newNotFoundError(message, i18n.Textf("a node was too busy at the time to store every \"allow\" decision, or reached its decisions.allowed, so it may have skipped this one"))
 	default:
 		retention := &apiv1.ListDecisionsResponse{AllowedFromMs: a.logs.Allowed.CompleteSince(), AdvisedFromMs: a.logs.Advised.CompleteSince()}
 		if answeredAt < a.CompleteSince() {

@@ -149,7 +149,7 @@ func (a *Archive) noPaymentError(ctx context.Context, gaps gapReader, o *apiv1.P
 	}
 	skipped, err := gaps.countMissing(ctx, a.logs.Allowed, since, a.now()+1)
 	if skipped > 0 {
-		clauses = append(clauses, i18n.Textf("%d \"allow\" decisions were not stored, because this node was too busy", skipped))
+		clauses = append(clauses, i18n.Textf("%d \"allow\" decisions were not stored, because a node was too busy or reached its decisions.allowed", skipped))
 	}
 	if !apiv1.IsAuthorizationResult(o.Result) {
 		clauses = append(clauses, i18n.Textf("to record the finding anyway, specify the payer, the payee and a payment date in the last 180 days (column transaction_date)"))

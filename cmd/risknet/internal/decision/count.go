@@ -19,6 +19,7 @@ import (
 type paymentCountsJSON struct {
 	Hours    []hourlyPaymentCountJSON `json:"hours"`
 	KeptFrom string                   `json:"kept_from"`
+	Missing  []missingJSON            `json:"missing,omitempty"`
 }
 
 type hourlyPaymentCountJSON struct {
@@ -56,9 +57,9 @@ The table shows the final advice, which includes your own rules. A payment count
 checked; to count it once, see "risknet decision compare".
 
 JSON: {"hours":[{"at","payments","allow","observe","step_up","limit","delay_settlement",
-"hold_funds","deny","final"}],"kept_from"}. "payments" is the number of checks. "final" has the same
-fields for the final advice, and is absent if an earlier version counted the hour. The other counts
-use the advice before your own rules.
+"hold_funds","deny","final"}],"kept_from","missing"}. "payments" is the number of checks. "final" has
+the same fields for the final advice, and is absent if an earlier version counted the hour. The
+other counts use the advice before your own rules.
 With -o ndjson, each hour is printed on its own line.`,
 		Example: "  risknet decision count\n  risknet decision count --since 30d -o json",
 		Args:    cobra.NoArgs,
@@ -75,20 +76,21 @@ With -o ndjson, each hour is printed on its own line.`,
 			if err != nil {
 				return err
 			}
-			noteMissing := func(page *apiv1.ListDecisionsResponse) error {
-				shared.NoteMissingDecisions(cmd, &apiv1.ListDecisionsResponse{Missing: page.Missing}, false)
-				return nil
-			}
+			coverage := &apiv1.ListDecisionsResponse{}
 			// A node that keeps no decisions refuses this, and knows of no loss.
-			_, _ = c.Decisions(cmd.Context(), &apiv1.ListDecisionsRequest{FromMs: from, Limit: 1}, noteMissing)
-			return emitCounts(cmd, counts)
+			_, _ = c.Decisions(cmd.Context(), &apiv1.ListDecisionsRequest{FromMs: from, Limit: 1}, func(page *apiv1.ListDecisionsResponse) error {
+				coverage.Missing = page.Missing
+				return nil
+			})
+			shared.NoteMissingDecisions(cmd, coverage, false)
+			return emitCounts(cmd, counts, coverage.Missing)
 		})
 	}
 	return cmd
 }
 
-func emitCounts(cmd *cobra.Command, counts *apiv1.CountPaymentsResponse) error {
-	out := paymentCountsJSON{Hours: []hourlyPaymentCountJSON{}, KeptFrom: cli.TimeText(counts.SinceMs)}
+func emitCounts(cmd *cobra.Command, counts *apiv1.CountPaymentsResponse, missing []*apiv1.MissingHistory) error {
+	out := paymentCountsJSON{Hours: []hourlyPaymentCountJSON{}, KeptFrom: cli.TimeText(counts.SinceMs), Missing: newMissingJSON(missing)}
 	total := uint64(0)
 	for _, h := range counts.Hours {
 		total += h.Payments()
