@@ -39,7 +39,7 @@ func TestTablesOfCountersGetLessRoomForGarbage(t *testing.T) {
 	for _, c := range []struct {
 		live, tables uint64 // in MiB
 		want         int
-	}{{0, 0, 50}, {100, 30, 50}, {400, 0, 50}, {400, 200, 25}, {256, 300, 25}, {1000, 800, 20}} {
+	}{{0, 0, 50}, {100, 30, 50}, {400, 0, 50}, {400, 200, 25}, {256, 300, 25}, {1000, 800, 20}, {8000, 7800, 4}} {
 		changing := changingBytes(c.live<<20, c.tables<<20)
 		if got := percentOfWhole(smallHeapGCPercent, changing, c.live<<20); got != c.want {
 			t.Errorf("%d MiB with %d in tables: GOGC is %d, want %d", c.live, c.tables, got, c.want)
