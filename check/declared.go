@@ -161,6 +161,11 @@ func (w *workspace) readDeclared() {
 		}
 		uses = uses[keys:]
 	}
+	for i := range d.counters {
+		if r := &w.facts.Counters[i]; r.Present && r.Count == 0 && d.counters[i].Only != rules.Paid {
+			r.SinceLast = d.counters[i].Window.Millis / 1000 // the decision must show what a rule reads
+		}
+	}
 	for i, upper := range d.upper {
 		d.upper[i] = w.facts.Counters[i]
 		d.upper[i].Count, d.upper[i].Amount = max(upper.Count, d.upper[i].Count), max(upper.Amount, d.upper[i].Amount)

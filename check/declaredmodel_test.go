@@ -246,7 +246,7 @@ func (r *declaredRun) end(p *listedPayment, correction Correction) {
 func (r *declaredRun) expect(c *rules.Counter, p *listedPayment, start int64) (want rules.Reading, isBusy bool) {
 	for _, key := range p.keys(c, true) {
 		each, payees := rules.Reading{SinceLast: c.Window.Millis}, map[int]bool{}
-		isBusy = isBusy || len(r.byKey[c][key]) >= 16
+		isBusy = isBusy || len(r.byKey[c][key]) > 32
 		for _, e := range r.byKey[c][key] {
 			at, counts := e.countsIn(c)
 			if e == p || !counts || at < start {
@@ -264,6 +264,9 @@ func (r *declaredRun) expect(c *rules.Counter, p *listedPayment, start int64) (w
 		each.Distinct = int64(len(payees))
 		mergeReading(&want, &each)
 		want.Present = true
+	}
+	if want.Present && want.Count == 0 {
+		want.SinceLast = c.Window.Millis / 1000
 	}
 	return want, isBusy
 }

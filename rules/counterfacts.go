@@ -21,7 +21,7 @@ type Reading struct {
 
 	Count, Distinct int64
 	Amount, Largest int64 // in minor units of this payment's currency
-	// These are in seconds. The first two are zero if Count is.
+	// These are in seconds. If Count is zero, a rule reads the length of the window for SinceLast.
 	SinceFirst, SinceLast, History int64
 }
 

@@ -18,6 +18,8 @@ type place uint32
 const (
 	indexBits = 24
 	maxChunk  = 1 << indexBits
+	// Each chunk adds a sixth. A place can name 256 chunks, which then hold 16 GB of words.
+	growthDivisor = 6
 )
 
 func (a *arena[T]) at(p place, length int) []T { return a.chunks[p>>indexBits][p%maxChunk:][:length] }
@@ -53,7 +55,7 @@ func (a *arena[T]) next(capacity int) (place, bool) {
 func (a *arena[T]) take(capacity int) place {
 	p, hasRoom := a.next(capacity)
 	if !hasRoom {
-		a.grow(capacity + a.capacity()*(growthOf[T]().items-100)/100)
+		a.grow(capacity + a.capacity()/growthDivisor)
 		p, _ = a.next(capacity)
 	}
 	if first := a.freeList(capacity); first != nil && *first != 0 {

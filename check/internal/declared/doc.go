@@ -6,7 +6,8 @@
 //
 // Subjects are spread over shards. A shard has one lock, and tables without pointers:
 //
-//   - tiles.go: a subject's payments. A tile is one payment, until the subject has too many.
+//   - tiles.go: a subject's payments. A tile is one payment, usually in eight bytes.
+//   - merge.go: sums up the older tiles of a busy subject.
 //   - totals.go: in their place, one count and sum for a calendar limit, which needs nothing else.
 //   - sightings.go: the distinct identifiers.
 //   - recent.go: what each payment of the last day has contributed. So applying an event twice changes nothing, and
@@ -20,6 +21,5 @@
 //
 // TestDeclaredCountersAgreeWithAList in package check is the reference for all values.
 //
-// A sliding window can be an eighth longer for a subject with 32 payments, or with 16 if it is longer than 30
-// days. A quarter of the memory recognizes repeated checks.
+// A sliding window can be an eighth longer if it has 128 payments of the subject, or 32 within a day. A quarter of the memory recognizes repeated checks.
 package declared

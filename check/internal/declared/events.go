@@ -11,7 +11,10 @@ import "github.com/risknet/risknet/check/internal/counters"
 //	12  Subject, Payment and Party
 //	32  EarlierSeen, in seconds
 //	36  Seen, At and Amount
-const ofGuest = 1 << 15
+const (
+	ofGuest      = 1 << 15
+	currencyBits = 16
+)
 
 // Encode returns an event for the feed.
 func (e *Event) Encode(counter uint64, isOfGuest bool) (encoded counters.EncodedEvent) {

@@ -9,6 +9,7 @@ import (
 	"io"
 	"maps"
 	"math"
+	"slices"
 	"unsafe"
 
 	"github.com/risknet/risknet/rules"
@@ -16,7 +17,8 @@ import (
 
 // A saved store is the magic and a series of frames: a header in JSON, and then each shard. A frame is its length and
 // its CRC-32C, in four bytes each, and its data. A shard's tables are written as they lie in memory, each after its
-// length and capacity. All numbers are little-endian, like every platform for which risknet is built.
+// length and capacity, but its tiles are unpacked. All numbers are little-endian, like every platform for which risknet
+// is built.
 const magic = "rncount\x02"
 
 var (
@@ -65,11 +67,57 @@ func (s *Store) Write(w io.Writer, note any, isSaved bool) (err error) {
 func (sh *shard) append(data []byte) []byte {
 	data = appendTable(data, []int64{sh.recent.floor, sh.recent.evictedUntil})
 	data = appendTable(data, sh.recent.entries)
-	data = appendLists(appendLists(appendLists(data, &sh.tiles), &sh.totals), &sh.sightings)
+	data = appendLists(appendLists(appendLists(data, sh.savedTiles()), &sh.totals), &sh.sightings)
 	for _, b := range sh.lost {
 		data = appendTable(appendTable(data, []int64{b.until}), b.cells)
 	}
 	return data
+}
+
+// savedTile is a tile in a file.
+type savedTile struct {
+	stamp        uint64 // the time above the currency
+	sum, largest int64
+	count, span  uint32
+}
+
+func (sh *shard) savedTiles() *lists[savedTile] {
+	saved := &lists[savedTile]{heads: slices.Clone(sh.tiles.heads)}
+	all := make([]savedTile, 0, sh.tiles.items.capacity())
+	for i, h := range saved.heads {
+		if h.key == 0 {
+			continue
+		}
+		first := len(all)
+		for _, t := range (tileList{sh.tiles.of(&h), sh.currency}).all() {
+			all = append(all, savedTile{uint64(t.last)<<currencyBits | uint64(t.currency), t.sum, t.largest, t.count, t.span})
+		}
+		if len(all) == first { // a key needs a place
+			all = append(all, savedTile{})
+		}
+		saved.heads[i] = head{h.key, place(first), uint16(len(all) - first), uint16(len(all) - first)}
+	}
+	saved.items.chunks = [][]savedTile{slices.Clip(all)}
+	return saved
+}
+
+func (sh *shard) readTiles(data *[]byte) bool {
+	var saved lists[savedTile]
+	if !readLists(data, &saved) {
+		return false
+	}
+	keepAll := func(_ uint64, list []word) []word { return list }
+	if saved.used > 0 {
+		sh.tiles.reserve(saved.used) // the keys come in the order of their slots, and would crowd a smaller table
+	}
+	for _, h := range saved.heads {
+		for _, t := range saved.of(&h) {
+			if t.count > 0 {
+				sh.addTile(h.key, tile{int64(t.stamp >> currencyBits), t.sum, t.largest, t.count, t.span, uint16(t.stamp)}, keepAll)
+			}
+		}
+	}
+	return true
 }
 
 // bytesOf returns the memory of a table whose elements have neither pointers nor padding.
@@ -126,12 +174,9 @@ func (sh *shard) read(data []byte) bool {
 	if !readTable(&data, &times) || len(times) != 2 || !readTable(&data, &sh.recent.entries) {
 		return false
 	}
-	sh.recent.floor, sh.recent.evictedUntil = times[0], times[1]
-	n := len(sh.recent.entries)
-	ok := (n == 0 || n >= minEntries) && readLists(&data, &sh.tiles) && readLists(&data, &sh.totals) && readLists(&data, &sh.sightings)
-	if ok {
-		sh.recent.resize(n, math.MinInt64, n) // so that the places of the entries are no part of the format
-	}
+	sh.recent.floor = max(times[0], times[1])
+	sh.recent.fit(math.MinInt64, len(sh.recent.entries)) // so that the places of the entries are no part of the format
+	ok := sh.readTiles(&data) && readLists(&data, &sh.totals) && readLists(&data, &sh.sightings)
 	for ok && len(data) > 0 {
 		var cells []bound
 		if ok = readTable(&data, &times) && len(times) == 1 && readTable(&data, &cells) && len(cells) > 0; ok {

@@ -32,7 +32,7 @@ func (s *Store) Forecast(factor float64) int64 {
 	if unseen := once * (once - 1) / (2 * (twice + 1)); unseen > 0 {
 		subjects += unseen * -math.Expm1(-(factor-1)*once/unseen)
 	}
-	bytes := roomFor[tile](subjects, min(payments*factor, subjects*busyTiles))
+	bytes := roomFor[word](subjects, min(payments*factor, subjects*busyWindow))
 	if s.hasTotals {
 		bytes = roomFor[total](subjects, subjects)
 	}
@@ -45,6 +45,6 @@ func (s *Store) Forecast(factor float64) int64 {
 // roomFor returns the bytes that lists take after growing.
 func roomFor[T any](keys, items float64) float64 {
 	var item T
-	g := growthOf[T]()
-	return (keys*float64(g.heads)*float64(unsafe.Sizeof(head{})) + items*float64(g.items)*float64(unsafe.Sizeof(item))) / 100
+	places := keys + (items-keys)*1.75 // a list's place is a power of two, and its earlier ones may be unused
+	return keys*headsPercent/100*float64(unsafe.Sizeof(head{})) + places*(1+1.0/growthDivisor)*float64(unsafe.Sizeof(item))
 }

@@ -25,25 +25,13 @@ type head struct {
 }
 
 const (
-	rebuiltHeadsPercent = 175
-	minSpare            = 8
-	maxListLength       = math.MaxUint16 / 2
-	sampledHeads        = 32
+	// A table grows once it has less than minHeadsPercent of its used slots, and then gets headsPercent.
+	minHeadsPercent, headsPercent = 130, 180
+
+	minSpare      = 8
+	maxListLength = math.MaxUint16 / 2
+	sampledHeads  = 32
 )
-
-// growth holds the capacities of a table, in percent of its used slots.
-type growth struct {
-	minHeads     int // with less, it grows
-	heads, items int // after growing
-}
-
-// growthOf gives totals less room. That is slower, but keeps a yearly limit below 64 bytes for each identifier.
-func growthOf[T any]() growth {
-	if _, isTotal := any((*T)(nil)).(*total); isTotal {
-		return growth{minHeads: 125, heads: 175, items: 150}
-	}
-	return growth{minHeads: 140, heads: 280, items: 200}
-}
 
 // home returns the first slot of a key. The key's low bits have chosen the shard.
 func (l *lists[T]) home(key uint64) int {
@@ -78,40 +66,39 @@ func (l *lists[T]) get(key uint64) []T { return l.of(l.find(key)) }
 // A pruner removes needless items from a list, in place.
 type pruner[T any] func(key uint64, list []T) []T
 
-// extend adds a zero item to the list of a key, and returns that list. It prunes a list before it gives it more room.
-// It returns nil if the list is too long.
-func (l *lists[T]) extend(key uint64, prune pruner[T]) []T {
+// extend adds count items to the list of a key, and returns that list. The caller must set them. It prunes a list before
+// it gives it more room. It returns nil if the list is too long.
+func (l *lists[T]) extend(key uint64, count int, prune pruner[T]) []T {
 	h := l.find(key)
-	if h == nil || h.length == h.capacity {
-		h = l.makeRoom(key, h, prune)
+	if !h.hasRoom(count) {
+		h = l.makeRoom(key, h, count, prune)
 	}
-	if h.length == h.capacity {
+	if !h.hasRoom(count) {
 		return nil
 	}
-	var zero T
-	h.length++
-	list := l.of(h)
-	list[len(list)-1] = zero
-	return list
+	h.length += uint16(count)
+	return l.of(h)
 }
 
-func (l *lists[T]) makeRoom(key uint64, h *head, prune pruner[T]) *head {
+func (h *head) hasRoom(count int) bool { return h != nil && int(h.length)+count <= int(h.capacity) }
+
+func (l *lists[T]) makeRoom(key uint64, h *head, count int, prune pruner[T]) *head {
 	if h != nil && h.key != 0 {
 		h.length = uint16(len(prune(key, l.of(h))))
-		if int(h.length) <= int(h.capacity)*3/4 || h.capacity > maxListLength {
+		if h.hasRoom(max(count, int(h.capacity)/4)) || h.capacity > maxListLength {
 			return h
 		}
 	}
-	if h == nil || h.key == 0 && (l.used+1)*growthOf[T]().minHeads > len(l.heads)*100 {
+	if h == nil || h.key == 0 && (l.used+1)*minHeadsPercent > len(l.heads)*100 {
 		if !l.rebuildIfStale(prune) {
-			l.growHeads()
+			l.reserve(l.used)
 		}
 		h = l.find(key)
-	} else if _, hasRoom := l.items.next(h.nextCapacity()); !hasRoom && l.rebuildIfStale(prune) {
+	} else if _, hasRoom := l.items.next(h.nextCapacity(count)); !hasRoom && l.rebuildIfStale(prune) {
 		h = l.find(key)
 	}
-	old := *h
-	*h = head{key, l.items.take(old.nextCapacity()), old.length, uint16(old.nextCapacity())}
+	old, capacity := *h, h.nextCapacity(count)
+	*h = head{key, l.items.take(capacity), old.length, uint16(capacity)}
 	if old.key == 0 {
 		l.used++
 	} else {
@@ -121,7 +108,10 @@ func (l *lists[T]) makeRoom(key uint64, h *head, prune pruner[T]) *head {
 	return h
 }
 
-func (h *head) nextCapacity() int { return 1 << bits.Len16(h.capacity) }
+// nextCapacity returns the next power of two that has room for count more items.
+func (h *head) nextCapacity(count int) int {
+	return 1 << bits.Len(uint(max(int(h.capacity), int(h.length)+count-1)))
+}
 
 // rebuildIfStale rebuilds the table if a sample has lost a quarter of its items.
 func (l *lists[T]) rebuildIfStale(prune pruner[T]) bool {
@@ -140,10 +130,10 @@ func (l *lists[T]) rebuildIfStale(prune pruner[T]) bool {
 	return isStale
 }
 
-// growHeads leaves the lists where they are.
-func (l *lists[T]) growHeads() {
+// reserve sizes the table for this many keys. It leaves the lists where they are.
+func (l *lists[T]) reserve(keys int) {
 	old := l.heads
-	l.heads = makeTable(l.memory, l.used*growthOf[T]().heads/100+minSpare)
+	l.heads = makeTable(l.memory, keys*headsPercent/100+minSpare)
 	for _, h := range old {
 		if h.key != 0 {
 			*l.find(h.key) = h
@@ -157,7 +147,7 @@ func (l *lists[T]) rebuild(newKeys int, prune pruner[T]) {
 	for i := range l.heads {
 		if h := &l.heads[i]; h.key != 0 {
 			h.length = uint16(len(prune(h.key, l.of(h))))
-			h.capacity = min(h.capacity, h.length+h.length/2)
+			h.capacity = min(h.capacity, h.length+h.length/4)
 			keys, items = keys+min(1, int(h.length)), items+int(h.capacity)
 		}
 	}
@@ -165,8 +155,8 @@ func (l *lists[T]) rebuild(newKeys int, prune pruner[T]) {
 	if *l = (lists[T]{used: keys, memory: old.memory}); keys+newKeys == 0 {
 		return
 	}
-	l.heads = makeTable(l.memory, keys*rebuiltHeadsPercent/100+minSpare)
-	l.items.grow(items * 5 / 4)
+	l.reserve(keys * 7 / 8) // the table is about as full as on average
+	l.items.grow(items + items/16)
 	for _, h := range old.heads {
 		if h.length > 0 {
 			list := old.of(&h)

@@ -17,7 +17,7 @@ func TestListsKeepWhatHasNotExpired(t *testing.T) {
 	for now = range uint32(steps) {
 		key := Key(rng.Uint64N(1<<rng.IntN(20)), 0) // some lists get long, and most keys never return
 		item := sighting{hash: rng.Uint32(), last: now}
-		list := l.extend(key, prune)
+		list := l.extend(key, 1, prune)
 		list[len(list)-1], want[key] = item, append(want[key], item)
 		if now%7_000 == 0 {
 			data := appendLists(nil, &l)

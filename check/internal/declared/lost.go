@@ -68,7 +68,7 @@ type Lost struct{ Count, Amount int64 }
 
 // weigh returns the count and the sum of a subject in all currencies.
 func (sh *shard) weigh(key uint64) (all Lost) {
-	for _, t := range sh.tiles.get(key) {
+	for _, t := range sh.tilesOf(key).all() {
 		all = Lost{all.Count + int64(t.count), addCapped(all.Amount, t.sum)}
 	}
 	for _, t := range sh.totals.get(key) {

@@ -18,9 +18,9 @@ type recent struct {
 }
 
 const (
-	// probes is the size of a bucket. It lets the table get about a fifth full before it grows. More would slow down a
-	// full table.
-	probes     = 8
+	// probes is the size of a bucket. It lets the table get about two fifths full before it grows. More would slow
+	// down a full table.
+	probes     = 16
 	minEntries = probes
 	entryBytes = int64(unsafe.Sizeof(entry{}))
 )
@@ -86,18 +86,29 @@ func (r *recent) add(e *entry, expiry int64, maxEntries int) {
 	}
 }
 
-// nextSize returns about four times the size, and ends at the limit with a full step.
+// nextSize returns about twice the size, and ends at the limit with a full step.
 func nextSize(size, limit int) int {
-	for limit/4 >= 2*size {
-		limit /= 4
+	for limit/2 >= size+size/2 {
+		limit /= 2
 	}
 	return limit
+}
+
+// fit drops the entries before expiry, and makes the table about a third full.
+func (r *recent) fit(expiry int64, maxEntries int) {
+	kept := 0
+	for i := range r.entries {
+		if e := &r.entries[i]; e.tag != 0 && e.seen >= expiry {
+			kept++
+		}
+	}
+	r.resize(max(minEntries*min(1, kept), min(3*kept, maxEntries)), expiry, maxEntries)
 }
 
 // resize also drops the entries before expiry.
 func (r *recent) resize(entries int, expiry int64, maxEntries int) {
 	old := r.entries
-	if entries > len(old) {
+	if entries != len(old) {
 		r.floor = max(r.floor, r.evictedUntil)
 	}
 	r.entries = makeTable(r.memory, entries)

@@ -114,6 +114,14 @@ func (r *Registry) Manage(stageOf func(id uint64) Stage) { r.stageOf.Store(&stag
 // All returns the counters by ID. The caller must not change the map.
 func (r *Registry) All() map[uint64]*Counter { return *r.counters.Load() }
 
+// Bytes returns the sum of [Store.Bytes].
+func (r *Registry) Bytes() (bytes int64) {
+	for _, c := range r.All() {
+		bytes += c.Store().Bytes()
+	}
+	return bytes
+}
+
 // Find returns a counter, or nil.
 func (r *Registry) Find(id uint64) *Counter { return r.All()[id] }
 

@@ -32,9 +32,10 @@ type Store struct {
 type shard struct {
 	mu        sync.Mutex
 	isChanged bool
+	currency  uint16 // the usual one, which the first tile sets
 	recent    recent
 	lost      []bounds
-	tiles     lists[tile]
+	tiles     lists[word]
 	sightings lists[sighting]
 	totals    lists[total]
 	_         [8]byte // up to six cache lines
@@ -119,14 +120,14 @@ func (s *Store) Read(e *Event, into *rules.Reading) Lost {
 	}
 	switch {
 	case e.State.has(IsOnlySighting):
-		readTiles(sh.tiles.get(e.Subject), e, start, latest, nil, into)
+		sh.tilesOf(e.Subject).read(e, start, latest, nil, into)
 	case s.hasTotals:
 		if own != nil && w.Start(own.at) != start {
 			own = nil
 		}
 		readTotals(sh.totals.get(e.Subject), periodOf(w, start), e.Currency, own, into)
 	default:
-		readTiles(sh.tiles.get(e.Subject), e, start, latest, own, into)
+		sh.tilesOf(e.Subject).read(e, start, latest, own, into)
 	}
 	if s.shape.HasDistinct {
 		var ownSighting sighting
@@ -178,10 +179,8 @@ func (s *Store) expiry(now int64) int64 {
 func (s *Store) add(sh *shard, e *Event, p *entry) {
 	w := &s.shape.Window
 	if !s.hasTotals {
-		expiry := s.expiry(e.clock())
-		if list := sh.tiles.extend(e.Subject, func(_ uint64, list []tile) []tile { return pruneTiles(w, expiry, list) }); list != nil {
-			list[len(list)-1] = newTile(p.at, p.amount, e.Currency)
-		}
+		prune := func(_ uint64, list []word) []word { return tileList{list, sh.currency}.prune(w, s.expiry(e.clock())) }
+		sh.addTile(e.Subject, newTile(p.at, p.amount, e.Currency), prune)
 		return
 	}
 	period := periodOf(w, w.Start(p.at))
@@ -190,7 +189,7 @@ func (s *Store) add(sh *shard, e *Event, p *entry) {
 		return
 	}
 	oldest := periodOf(w, s.expiry(e.clock()))
-	if list := sh.totals.extend(e.Subject, func(_ uint64, list []total) []total { return pruneTotals(oldest, list) }); list != nil {
+	if list := sh.totals.extend(e.Subject, 1, func(_ uint64, list []total) []total { return pruneTotals(oldest, list) }); list != nil {
 		list[len(list)-1] = total{p.amount, 1, e.Currency, period}
 	}
 }
@@ -198,8 +197,8 @@ func (s *Store) add(sh *shard, e *Event, p *entry) {
 func (s *Store) remove(sh *shard, e *Event, p *entry) {
 	if w := &s.shape.Window; s.hasTotals {
 		findTotal(sh.totals.get(e.Subject), periodOf(w, w.Start(p.at)), e.Currency).remove(p.amount)
-	} else if t := findTile(sh.tiles.get(e.Subject), p, e.Currency); t != nil {
-		t.remove(p.amount)
+	} else {
+		sh.tilesOf(e.Subject).remove(p, e.Currency)
 	}
 }
 
@@ -219,7 +218,7 @@ func (s *Store) addSighting(sh *shard, e *Event, old, next *entry) {
 		return
 	}
 	expiry := s.expiry(e.clock())
-	if list = sh.sightings.extend(e.Subject, func(_ uint64, list []sighting) []sighting { return pruneSightings(expiry, list) }); list != nil {
+	if list = sh.sightings.extend(e.Subject, 1, func(_ uint64, list []sighting) []sighting { return pruneSightings(expiry, list) }); list != nil {
 		i, _ := findSighting(list[:len(list)-1], e.Party)
 		copy(list[i+1:], list[i:])
 		list[i] = sighting{hash: e.Party, last: toSeconds(next.at)}
@@ -229,7 +228,7 @@ func (s *Store) addSighting(sh *shard, e *Event, old, next *entry) {
 func (s *Store) prune(sh *shard, now int64) {
 	w, expiry, before := &s.shape.Window, s.expiry(now), sh.bytes()
 	used := sh.tiles.used + sh.totals.used
-	sh.tiles.rebuild(0, func(_ uint64, list []tile) []tile { return pruneTiles(w, expiry, list) })
+	sh.tiles.rebuild(0, func(_ uint64, list []word) []word { return tileList{list, sh.currency}.prune(w, expiry) })
 	sh.totals.rebuild(0, func(_ uint64, list []total) []total { return pruneTotals(periodOf(w, expiry), list) })
 	sh.sightings.rebuild(0, func(_ uint64, list []sighting) []sighting { return pruneSightings(expiry, list) })
 	sh.lost = slices.DeleteFunc(sh.lost, func(b bounds) bool { return b.until <= min(now, s.trustedUntil.Load()) })
@@ -244,8 +243,8 @@ func (s *Store) Sweep(now int64) {
 	expiry := max(s.recentExpiry(now), min(now, s.trustedUntil.Load())-maxHeld)
 	s.eachShard(func(sh *shard) {
 		s.prune(sh, now)
-		floor, maxEntries := sh.recent.floor, max(minEntries, int(s.maxEntries.Load()))
-		sh.recent.resize(min(len(sh.recent.entries), maxEntries), expiry, maxEntries)
+		floor, maxEntries := sh.recent.floor, int(s.maxEntries.Load())
+		sh.recent.fit(expiry, maxEntries)
 		sh.isChanged = sh.isChanged || sh.recent.floor != floor
 	})
 }

@@ -28,7 +28,7 @@ func (s *Store) WarmHeads(e *Event, lines *prefetch.List) {
 	sh := s.lock(e.Subject)
 	if places := sh.recent.placesOf(e.id()); places != nil {
 		if sh.recent.evictedUntil == 0 { // only a full table has long runs
-			places = places[:probes/2]
+			places = places[:probes*3/8]
 		}
 		prefetch.AddSlice(lines, places)
 	}
@@ -58,8 +58,8 @@ func (s *Store) WarmLists(subject uint64, lines *prefetch.List) {
 }
 
 const (
-	usualProbes = 4 // how many heads the search for a new key reads
-	usualChunks = 4 // the newest chunks, which have nearly all items
+	usualProbes = 4  // how many heads the search for a new key reads
+	usualChunks = 12 // the newest chunks, which have nearly all items
 )
 
 func (l *lists[T]) warmHead(key uint64, lines *prefetch.List) {
@@ -79,7 +79,7 @@ func (l *lists[T]) warmList(key uint64, lines *prefetch.List) {
 		prefetch.AddSlice(lines, l.items.at(h.place, int(min(h.length+1, h.capacity))))
 	}
 	if h.length == h.capacity {
-		if next, hasRoom := l.items.next(h.nextCapacity()); hasRoom {
+		if next, hasRoom := l.items.next(h.nextCapacity(1)); hasRoom {
 			prefetch.AddSlice(lines, l.items.at(next, int(h.length)+1))
 		}
 	}
