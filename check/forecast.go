@@ -29,6 +29,9 @@ func (c *Checker) ForecastMemory() *MemoryForecast {
 	f.Window, _ = c.neededHistory(now)
 	traffic := d.store.ForecastTraffic(f.Window, now)
 	f.NeededBytes = traffic.Likely.All * bytesPerCount
+	if f.NeededBytes > d.bytes && d.declaredBytes > d.bytes { // setting dynamics.bytes also limits declared counters
+		f.NeededBytes = max(f.NeededBytes, BytesForDeclared(2*d.declared.Bytes()))
+	}
 	f.WillRunOut = traffic.Cautious.Listed*bytesPerCount*7/8 > d.bytes // the formula has some slack
 	const day = 24 * time.Hour
 	if daily, held := d.store.ForecastTraffic(day, now).Cautious.All, d.store.MaxPayments()*3/4; daily > int64(held) {

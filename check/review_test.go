@@ -12,7 +12,7 @@ on_error: {pre: step_up, in: step_up, post: observe}
 rules:
   - id: new-payer
     phase: in
-    when: payer.habit_payments < 10
+    when: payer.count_30d < 10
     advice: observe
     reason: {en: Who pays is new here., zh: 付款人为新客户。}
 `

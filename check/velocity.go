@@ -24,6 +24,8 @@ type VelocityCounters struct {
 	subjects  int   // habits that are kept in addition to those of SetMaxHabits
 	usedBytes int64 // the most that the store takes without the habits of SetMaxHabits
 
+	declaredBytes int64 // the memory for declared counters
+
 	isRestoring  atomic.Bool                // saved data is being loaded; see Restore
 	isRecounting atomic.Bool                // see SetRecounting
 	isIncomplete atomic.Bool                // see SetIncomplete
@@ -71,6 +73,8 @@ func NewVelocityCounters(subjects, payments int, bytes int64) *VelocityCounters 
 		bytes:     bytes,
 		subjects:  subjects,
 		usedBytes: bytes + counters.BytesPerPayment*int64(store.MaxPayments()) + int64(subjects)*BytesPerHabit,
+
+		declaredBytes: bytes,
 	}
 }
 
@@ -85,6 +89,12 @@ func (d *VelocityCounters) Subjects() int { return d.store.Subjects() }
 func (d *VelocityCounters) SetMaxHabits(subjects int) {
 	d.habits = subjects
 	d.store.SetMaxHabits(d.subjects + subjects)
+}
+
+// RaiseDeclaredBytes gives declared counters this much memory, if that is more. Call it before the first check.
+func (d *VelocityCounters) RaiseDeclaredBytes(bytes int64) {
+	d.declaredBytes = max(d.bytes, bytes)
+	d.declared = declared.NewRegistry(d.declaredBytes / recentDivisor)
 }
 
 // HabitCapacity returns the largest argument for SetMaxHabits that keeps the memory used by d

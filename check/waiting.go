@@ -37,7 +37,7 @@ var LoadCounter = declared.Load
 
 // Declared returns the declared counters, and the memory that their contents may take.
 func (d *VelocityCounters) Declared() (registry *CounterRegistry, bytes int64) {
-	return d.declared, d.bytes - d.bytes/recentDivisor
+	return d.declared, d.declaredBytes - d.declaredBytes/recentDivisor
 }
 
 // recentDivisor gives declared counters a part of their memory for recognizing recent payments.

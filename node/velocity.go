@@ -42,6 +42,16 @@ func counterBytes(c *config.Velocity, memory uint64) int64 {
 	return max(forSubjects, int64(min(memory, maxCountedMemory)/countsMemoryDivisor))
 }
 
+// declaredBytes returns how far declared counters may outgrow the memory for counts. Unless the settings limit it,
+// all counters together may take half of the memory beyond 1 GiB.
+func declaredBytes(c *config.Velocity, memory uint64) int64 {
+	if c.Bytes != 0 || c.Subjects != config.Default().Dynamics.Subjects {
+		return 0
+	}
+	all := int64(min(memory, maxCountedMemory))
+	return (all-1<<30)/2 - max(all/velocityMemoryDivisor, all/countsMemoryDivisor+int64(c.Habits)*check.BytesPerHabit)
+}
+
 // defaultHabits gives habits the rest of the counters' share of the memory. A large dynamics.bytes can use all of
 // that share, so habits then still get a quarter of it.
 func defaultHabits(c *config.Velocity, counters *check.VelocityCounters, memory uint64) int {
@@ -66,6 +76,7 @@ func (n *Node) openVelocity() *check.VelocityCounters {
 	counters := check.NewVelocityCounters(c.Subjects, c.Payments, bytes)
 	habits := cmp.Or(c.Habits, defaultHabits(c, counters, n.env.Memory()))
 	counters.SetMaxHabits(habits)
+	counters.RaiseDeclaredBytes(declaredBytes(c, n.env.Memory()))
 	counters.SetClockBounds(n.trustedTime.Bounds)
 	if !c.Persist {
 		return counters

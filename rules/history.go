@@ -25,10 +25,13 @@ const habitReach = 30 * dayMillis
 
 var setbackSeries = [setbackLimit]string{Decline: ".declined", Fraud: ".fraud", Refund: ".refund"}
 
-// history returns what a counter's fact needs.
-func (f *fact) history() History {
+// PaymentsSeries stands for the single payments of all counted subjects. Habits and signs do not need them.
+const PaymentsSeries = "payments"
+
+// histories returns what a counter's fact needs.
+func (f *fact) histories() []History {
 	if f.counter != nil {
-		return History{Counter: f.counter, Reach: f.counter.Window.Millis}
+		return []History{{Counter: f.counter, Reach: f.counter.Window.Millis}}
 	}
 	subject, attribute, _ := strings.Cut(f.name, ".")
 	h := History{Series: subject + setbackSeries[f.setback], Reach: habitReach}
@@ -43,7 +46,10 @@ func (f *fact) history() History {
 	case f.isAboutStolenCard:
 		h.Reach = 7 * dayMillis
 	}
-	return h
+	if f.windows == 0 && !f.isAboutToday {
+		return []History{h}
+	}
+	return []History{h, {Series: PaymentsSeries, Reach: h.Reach}}
 }
 
 // Histories returns what the rules read. The list may have repetitions.

@@ -224,6 +224,9 @@ func (t *subjectTable) rehash(heads []blockRef) {
 
 // list adds a payment to a subject that is not busy. p supplies the time and the windows.
 func (s *Store) list(sh *shard, e *recentPayment, p *Payment) {
+	if p.IsUnlisted {
+		return
+	}
 	if s.isCovered(sh, e.subject, e.at) {
 		s.keepBound(sh, e, p)
 		sh.noteLoss(e.at, p.Now)

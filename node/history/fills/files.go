@@ -21,6 +21,7 @@ import (
 	"github.com/risknet/risknet/node/base/env"
 	"github.com/risknet/risknet/node/base/owndata"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/rules"
 )
 
 // The directory has a file ID.counter for each filled counter, in the format of check's package declared, and a manifest.
@@ -40,6 +41,8 @@ type manifest struct {
 	Series map[string]savedSeries
 	// SavedUntil is the time before which the saved built-in counters have all checks.
 	SavedUntil int64
+	// HasPaymentsSeries is missing up to v0.10.0, which keeps the payments of every series.
+	HasPaymentsSeries bool
 }
 
 // note is saved with a counter.
@@ -82,6 +85,9 @@ func (k *Keeper) load() {
 				saved.RepeatFrom = wholeHistory
 			}
 			k.series[name] = &series{savedSeries: saved}
+		}
+		if !m.HasPaymentsSeries {
+			k.series[rules.PaymentsSeries] = &series{}
 		}
 		k.publishSeries()
 		if m.SavedUntil != 0 {
@@ -216,7 +222,7 @@ func (k *Keeper) saveManifest() {
 	}
 	k.saving.Lock()
 	defer k.saving.Unlock()
-	m, kept := manifest{Series: map[string]savedSeries{}}, map[uint64]bool{}
+	m, kept := manifest{Series: map[string]savedSeries{}, HasPaymentsSeries: true}, map[uint64]bool{}
 	k.mu.Lock()
 	for id, c := range k.counters {
 		if kept[id] = c.until != nil; c.Stage() == check.CounterReady || c.Stage() == check.CounterBehind {
