@@ -1,11 +1,13 @@
 package check
 
 import (
+	"fmt"
 	"math/rand/v2"
 	"sync"
 	"testing"
 	"time"
 
+	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
 )
 
@@ -141,5 +143,24 @@ func TestFindMemoryShortage(t *testing.T) {
 				t.Errorf("got shortage %v, want the opposite outcome", shortage)
 			}
 		})
+	}
+}
+
+func TestRulesAboutHabitsKeepNoPaymentsAtEitherNode(t *testing.T) {
+	const source = `name: habits
+on_error: {pre: step_up, in: step_up, post: observe}
+rules: [{id: known, phase: in, when: payer.habit_payments >= 2, advice: deny, reason: {en: A., zh: 甲。}}]
+`
+	r := &declaredRun{T: t, source: source, now: startTime}
+	r.nodes = [2]*Checker{r.newNode(), r.newNode()}
+	for i, want := range []risk.Advice{risk.Allow, risk.Allow, risk.Deny} {
+		p := &listedPayment{id: fmt.Sprint("T-", i), payer: 1, payee: 2, currency: "CNY"}
+		if got := mustCheck(t, r.nodes[i%2], r.query(p, risk.PhaseIn, "5411", 100)).Advice; got != want {
+			t.Errorf("payment %d: got %v, want %v", i, got, want)
+		}
+		r.exchange()
+	}
+	if lists := r.nodes[0].Stats().Seen + r.nodes[1].Stats().Seen; lists != 0 {
+		t.Errorf("the nodes have %d lists of payments", lists)
 	}
 }

@@ -332,7 +332,7 @@ func (r *compiledRule) addNeededFacts(closures *closureCompiler) {
 	closures.eachFact(r.bySubject.addFact)
 	closures.eachFact(func(f *fact) {
 		if f.isPaymentCounter || f.counter != nil {
-			r.histories = append(r.histories, f.histories()...)
+			r.histories = append(r.histories, f.history())
 		}
 		if f.counter != nil {
 			r.counters = unionOfCounters(r.counters, []*Counter{f.counter})

@@ -23,15 +23,15 @@ var WindowMillis = [Windows]int64{60_000, 600_000, hourMillis, dayMillis, 7 * da
 // habitReach is how much history a habit is rebuilt from. A node reports a shortage if it remembers less.
 const habitReach = 30 * dayMillis
 
+// HabitsSuffix ends the series of habits and signs, for which a node need not keep single payments.
+const HabitsSuffix = ".habits"
+
 var setbackSeries = [setbackLimit]string{Decline: ".declined", Fraud: ".fraud", Refund: ".refund"}
 
-// PaymentsSeries stands for the single payments of all counted subjects. Habits and signs do not need them.
-const PaymentsSeries = "payments"
-
-// histories returns what a counter's fact needs.
-func (f *fact) histories() []History {
+// history returns what a counter's fact needs.
+func (f *fact) history() History {
 	if f.counter != nil {
-		return []History{{Counter: f.counter, Reach: f.counter.Window.Millis}}
+		return History{Counter: f.counter, Reach: f.counter.Window.Millis}
 	}
 	subject, attribute, _ := strings.Cut(f.name, ".")
 	h := History{Series: subject + setbackSeries[f.setback], Reach: habitReach}
@@ -44,12 +44,11 @@ func (f *fact) histories() []History {
 	case f.isAboutToday:
 		h.Reach = dayMillis
 	case f.isAboutStolenCard:
-		h.Reach = 7 * dayMillis
+		h.Series, h.Reach = subject+HabitsSuffix, 7*dayMillis
+	default:
+		h.Series += HabitsSuffix
 	}
-	if f.windows == 0 && !f.isAboutToday {
-		return []History{h}
-	}
-	return []History{h, {Series: PaymentsSeries, Reach: h.Reach}}
+	return h
 }
 
 // Histories returns what the rules read. The list may have repetitions.

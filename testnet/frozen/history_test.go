@@ -255,5 +255,6 @@ func isSameLater(later, earlier *apiv1.CounterReading, elapsed int64) bool {
 	hasAged := func(later, earlier int64) bool { return earlier-1 <= later && later <= earlier+elapsed+1 }
 	return later.Name == earlier.Name && later.Count == earlier.Count && later.Distinct == earlier.Distinct &&
 		later.Amount == earlier.Amount && later.Largest == earlier.Largest &&
-		hasAged(later.SinceFirst, earlier.SinceFirst) && hasAged(later.SinceLast, earlier.SinceLast) && hasAged(later.History, earlier.History)
+		hasAged(later.SinceFirst, earlier.SinceFirst) && hasAged(later.History, earlier.History) &&
+		(hasAged(later.SinceLast, earlier.SinceLast) || earlier.Count == 0) // v0.10.0 then stores 0, and not what the rules read
 }

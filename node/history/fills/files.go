@@ -41,8 +41,8 @@ type manifest struct {
 	Series map[string]savedSeries
 	// SavedUntil is the time before which the saved built-in counters have all checks.
 	SavedUntil int64
-	// HasPaymentsSeries is missing up to v0.10.0, which keeps the payments of every series.
-	HasPaymentsSeries bool
+	// HasHabitSeries is missing up to v0.10.0, where a subject's series includes its habits.
+	HasHabitSeries bool
 }
 
 // note is saved with a counter.
@@ -85,9 +85,9 @@ func (k *Keeper) load() {
 				saved.RepeatFrom = wholeHistory
 			}
 			k.series[name] = &series{savedSeries: saved}
-		}
-		if !m.HasPaymentsSeries {
-			k.series[rules.PaymentsSeries] = &series{}
+			if !m.HasHabitSeries {
+				k.series[name+rules.HabitsSuffix] = &series{savedSeries: saved}
+			}
 		}
 		k.publishSeries()
 		if m.SavedUntil != 0 {
@@ -222,7 +222,7 @@ func (k *Keeper) saveManifest() {
 	}
 	k.saving.Lock()
 	defer k.saving.Unlock()
-	m, kept := manifest{Series: map[string]savedSeries{}, HasPaymentsSeries: true}, map[uint64]bool{}
+	m, kept := manifest{Series: map[string]savedSeries{}, HasHabitSeries: true}, map[uint64]bool{}
 	k.mu.Lock()
 	for id, c := range k.counters {
 		if kept[id] = c.until != nil; c.Stage() == check.CounterReady || c.Stage() == check.CounterBehind {

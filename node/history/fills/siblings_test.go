@@ -112,3 +112,23 @@ func TestNewLimitKnowsThePaymentsOfANodeThatIsDown(t *testing.T) {
 	wantCounted(n2, "321 in 4")
 	wantCounted(returned, "321 in 4")
 }
+
+func TestFirstLimitKnowsThePaymentsOfASetThatReadOnlyHabits(t *testing.T) {
+	const habitRules = `name: habits
+on_error: {pre: step_up, in: step_up, post: observe}
+rules: [{id: habit, phase: in, when: phone.habit_payments > 100, advice: deny, reason: {en: A., zh: 甲。}}]
+`
+	ctx := await.Context(t)
+	options := testnet.Options{Dir: t.TempDir(), Nodes: 1, Rules: []byte(habitRules), Now: time.Now()}
+	network := must(testnet.NewLocal(ctx, options, slog.New(slog.DiscardHandler)))
+	defer func() { _ = network.Stop() }()
+	c := must(network.Client("hub", "n1"))
+	defer c.Close()
+	must(c.Check(ctx, newQuestion("first", "0102/1", 1)))
+	must(c.Check(ctx, newQuestion("second", "0102/1", 20)))
+	must(c.ChangeOwnRules(ctx, &apiv1.OwnRulesCall{Change: &apiv1.OwnRulesCall_Source{Source: []byte(limitRules)}}))
+	await.Condition(t, "the rule is in force", func() bool { return !must(c.OwnRules(ctx, "")).Fills.IsFilling() })
+	if got := counted(t, c); got != "21 in 2" {
+		t.Errorf("the node counts %s, want 21 in 2", got)
+	}
+}
