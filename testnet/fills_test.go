@@ -3,6 +3,7 @@
 package testnet
 
 import (
+	"context"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -10,12 +11,14 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/node/base/config"
+	"github.com/risknet/risknet/node/base/env"
 )
 
 const deniedRules = `name: fills
@@ -245,5 +248,49 @@ func TestLimitsAreStaleUntilLostCountersAreFilled(t *testing.T) {
 			}
 			s.waitUntil("the first node has all payments", func() bool { return s.builtInCounts(nodes[len(nodes)-1]) == s.tried })
 		})
+	}
+}
+
+// A node follows its sibling only once it has loaded its built-in counters, so it must replay the payments until then.
+func TestRestartedNodeIsStaleUntilADeclaredCounterHasItsSiblingsPayments(t *testing.T) {
+	s := &fillStory{habitNetwork: startSizedNetwork(t, fillRules, 256<<20)}
+	first := s.clientAt("hub", "n1")
+	conn, err := first.Conn(s.Plan.Nodes[0].API)
+	s.must(err)
+	checks := apiv1.NewChecksClient(conn)
+	for batch := range 400 { // so that loading takes a while
+		request := &apiv1.CheckBatchRequest{}
+		for i := range 1000 {
+			payer := &apiv1.Subject{Kind: "phone", Role: "payer", Value: strconv.Itoa(13700000000 + 1000*batch + i)}
+			request.Checks = append(request.Checks, &apiv1.CheckRequest{Payment: &apiv1.Payment{Amount: 1, Phase: "in"}, Subjects: []*apiv1.Subject{payer}})
+		}
+		_, err := checks.CheckBatch(s.ctx, request)
+		s.must(err)
+	}
+	s.restart()
+	first = s.clientAt("hub", "n1")
+	paying, stop := context.WithCancel(s.ctx)
+	var payer sync.WaitGroup
+	defer payer.Wait()
+	defer stop()
+	q := s.question(fillPayment{amount: 1}, "in", "5411")
+	payer.Go(func() {
+		for env.Pause(paying, 10*time.Millisecond) {
+			_, _ = first.Check(paying, q) // only what both counters have matters
+		}
+	})
+	s.kill("n2")
+	s.must(s.Start("n2"))
+	var answer *apiv1.CheckResponse
+	s.waitUntil("n2 is not stale", func() bool {
+		lookUp := s.question(fillPayment{amount: 1}, "in", "5411")
+		lookUp.IsLookUp = true
+		answer, _ = s.clientAt("hub", "n2").Check(s.ctx, lookUp)
+		return answer != nil && !answer.Stale
+	})
+	d := s.awaitDecision(s.clientAt("hub", "n2"), answer.DecisionId)
+	builtIn := d.Facts[slices.IndexFunc(d.Facts, func(f *apiv1.Facts) bool { return f.About == "phone" })].Count
+	if got := d.CounterValues()["tried.count"]; got < builtIn[len(builtIn)-1] {
+		t.Errorf("the declared counter has %d of %d payments", got, builtIn[len(builtIn)-1])
 	}
 }

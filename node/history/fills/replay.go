@@ -35,8 +35,10 @@ func (k *Keeper) fill(ctx context.Context, group []*counter) {
 	k.askSiblings(ctx)
 	group = slices.DeleteFunc(slices.Clone(group), func(c *counter) bool { return !k.begin(ctx, c) })
 	isStopped := func(c *counter) bool { return c.CountingSince() == 0 }
+	// A starting node gets its siblings' events only after a while, and must replay their payments until then.
+	isEarly := func(c *counter) bool { return isStopped(c) || c.Stage() == check.CounterBehind && k.Sync.IsStarting() }
 	for passes := 1; len(group) > 0; passes++ {
-		started, isLast := time.Now(), !slices.ContainsFunc(group, isStopped)
+		started, isLast := time.Now(), !slices.ContainsFunc(group, isEarly)
 		if err := k.replayGaps(ctx, group); err != nil {
 			k.logFailure(ctx, err)
 			return
