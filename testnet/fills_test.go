@@ -262,10 +262,12 @@ func TestRestartedNodeIsStaleUntilADeclaredCounterHasItsSiblingsPayments(t *test
 		request := &apiv1.CheckBatchRequest{}
 		for i := range 1000 {
 			payer := &apiv1.Subject{Kind: "phone", Role: "payer", Value: strconv.Itoa(13700000000 + 1000*batch + i)}
-			request.Checks = append(request.Checks, &apiv1.CheckRequest{Payment: &apiv1.Payment{Amount: 1, Phase: "in"}, Subjects: []*apiv1.Subject{payer}})
+			request.Checks = append(request.Checks, &apiv1.CheckRequest{Payment: &apiv1.Payment{Amount: 1, Currency: "CNY", Phase: "in"}, Subjects: []*apiv1.Subject{payer}})
 		}
-		_, err := checks.CheckBatch(s.ctx, request)
-		s.must(err)
+		response, err := checks.CheckBatch(s.ctx, request)
+		if s.must(err); response.Checks[0].Error != "" {
+			t.Fatal(response.Checks[0].Error)
+		}
 	}
 	s.restart()
 	first = s.clientAt("hub", "n1")
