@@ -90,19 +90,13 @@ func (t *tile) pack(words []word) {
 	}
 }
 
-// unpack returns the first tile of a list, and its width. The count is zero for a free word.
-func unpack(list []word, usual uint16) (t tile, width int) {
-	w := list[0]
-	switch at := int64(w >> dataBits); {
-	case w == 0:
-	case w&isWide == 0:
-		return newTile(at, int64(w%isWide), usual), 1
-	case w&isMerged == 0 && len(list) >= 2:
+// unpackWide returns the first tile of a list, which has isWide, and its width.
+func unpackWide(list []word) (t tile, width int) {
+	w, at := list[0], int64(list[0]>>dataBits)
+	if w&isMerged == 0 {
 		return newTile(at, int64(list[1]), uint16(w)), 2
-	case len(list) >= mergedWords:
-		return tile{at, int64(list[1]), int64(list[2]), uint32(list[3] >> 32), uint32(list[3]), uint16(w)}, mergedWords
 	}
-	return tile{}, 1
+	return tile{at, int64(list[1]), int64(list[2]), uint32(list[3] >> 32), uint32(list[3]), uint16(w)}, mergedWords
 }
 
 // tileList holds the tiles of one subject, in no order.
@@ -119,8 +113,11 @@ func (sh *shard) tilesOf(subject uint64) tileList {
 func (l tileList) all() iter.Seq2[[]word, tile] {
 	return func(yield func([]word, tile) bool) {
 		for rest := l.words; len(rest) > 0; {
-			t, width := unpack(rest, l.usual)
-			if t.count > 0 && !yield(rest[:width], t) {
+			t, width := newTile(int64(rest[0]>>dataBits), int64(rest[0]%isWide), l.usual), 1
+			if rest[0]&isWide != 0 {
+				t, width = unpackWide(rest)
+			}
+			if rest[0] != 0 && !yield(rest[:width], t) {
 				return
 			}
 			rest = rest[width:]
