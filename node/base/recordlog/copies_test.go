@@ -293,6 +293,23 @@ func TestBackupHasTheCopies(t *testing.T) {
 	b.start()
 }
 
+func TestUncopiedPeriodSurvivesARestartAndARestore(t *testing.T) {
+	in := newInstitution(t)
+	a := in.add("a", Options{})
+	a.write(1)
+	from := in.now.UnixMilli() - 60_000
+	a.NoteUncopied(from, from+1000)
+	a.restart()
+	restore := a.backUp()
+	a.kill()
+	a.wipe()
+	restore(a)
+	a.start()
+	if lost := a.LostPeriods(); len(lost) == 0 || lost[0].FromMs != from || lost[0].ToMs != from+1000 {
+		t.Errorf("got the lost periods %v, want one from %d", lost, from)
+	}
+}
+
 func TestIndexOfVersion1IsStillUsed(t *testing.T) {
 	in := newInstitution(t)
 	a := in.add("a", Options{})

@@ -230,7 +230,7 @@ func (h history) recordedSince(at, now int64) int64 {
 // SavedHistory returns the history for a backup: one run that stands for all.
 func (l *Log) SavedHistory() ([]byte, error) {
 	h, _ := l.currentHistory()
-	all := run{BeganAt: h.Runs[0].BeganAt}
+	all := run{BeganAt: h.Runs[0].BeganAt, Gaps: slices.Clone(h.Uncopied)}
 	for _, r := range h.Runs {
 		all.BeganAt = min(all.BeganAt, r.BeganAt)
 		for _, gap := range r.Gaps {
