@@ -201,8 +201,8 @@ func (w *workspace) findCountedSubjects(q *Query, wants *rules.NeededFacts) {
 	w.knownHashes = 0
 	w.payerParty, w.payeeParty = w.findParty(q, risk.RolePayer), w.findParty(q, risk.RolePayee)
 	salt := w.checker.institutionSalt(q)
-	// A guest is listed in any case: if own rules already read a count, nothing is filled when the hub's do too.
-	w.payment.IsUnlisted = wants.Windows == 0 && !wants.Today && salt == 0
+	// A guest's payments are always kept. If own rules already read a count, no fill follows when the hub's read it too.
+	w.payment.IsOnlyForHabits = wants.Windows == 0 && !wants.Today && salt == 0
 	w.describeAttempt(q, w.payerParty, currency, salt)
 	for i := range q.Subjects {
 		w.addCountedSubject(q, i, wants, salt)

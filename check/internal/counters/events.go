@@ -10,7 +10,7 @@ const (
 
 func (p *Payment) encode(kind event, dst *[eventBytes]byte) {
 	dst[0], dst[1] = byte(kind), p.Windows
-	dst[2] = byteOf(p.IsPast)<<1 | byteOf(p.IsAddress)<<2 | byteOf(p.IsFirstParty)<<3 | byteOf(p.IsBetterParty)<<4 | byteOf(p.IsUnlisted)<<5
+	dst[2] = byteOf(p.IsPast)<<1 | byteOf(p.IsAddress)<<2 | byteOf(p.IsFirstParty)<<3 | byteOf(p.IsBetterParty)<<4 | byteOf(p.IsOnlyForHabits)<<5
 	dst[3] = byteOf(p.IsUsual) | byteOf(p.IsDenied)<<1 | byteOf(p.HasUnusualAmount)<<2 | byteOf(p.Amounts.secondCounts)<<3
 	byteOrder.PutUint16(dst[4:], uint16(p.UTCOffsetMinutes))
 	byteOrder.PutUint16(dst[6:], uint16(p.Currency))
@@ -27,8 +27,8 @@ func decodeEvent(src []byte) (event, Payment) {
 	return event(src[0]), Payment{
 		Windows: src[1],
 		IsPast:  src[2]&2 != 0, IsAddress: src[2]&4 != 0, IsFirstParty: src[2]&8 != 0, IsBetterParty: src[2]&16 != 0,
-		IsUnlisted: src[2]&32 != 0,
-		IsUsual:    src[3]&1 != 0, IsDenied: src[3]&2 != 0, HasUnusualAmount: src[3]&4 != 0,
+		IsOnlyForHabits: src[2]&32 != 0,
+		IsUsual:         src[3]&1 != 0, IsDenied: src[3]&2 != 0, HasUnusualAmount: src[3]&4 != 0,
 		Amounts: Amounts{secondCounts: src[3]&8 != 0},
 
 		UTCOffsetMinutes: int16(byteOrder.Uint16(src[4:])),

@@ -59,7 +59,9 @@ type Payment struct {
 	IsPast     bool // it comes from a file of earlier payments
 	IsOnlyRead bool // the check will not be counted in this store
 	IsAddress  bool // the subject is an IP address
-	IsUnlisted bool // the rules read only habits and signs, so the subject needs no list of payments
+
+	// IsOnlyForHabits is set if the rules read only habits and signs, so the payment itself is not kept.
+	IsOnlyForHabits bool
 
 	// IsFirstParty is set if the earlier checks gave the subject no counterparty but an IP address. IsBetterParty is
 	// set if Party identifies the counterparty, and no earlier check did.

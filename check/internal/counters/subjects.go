@@ -224,7 +224,7 @@ func (t *subjectTable) rehash(heads []blockRef) {
 
 // list adds a payment to a subject that is not busy. p supplies the time and the windows.
 func (s *Store) list(sh *shard, e *recentPayment, p *Payment) {
-	if p.IsUnlisted {
+	if p.IsOnlyForHabits {
 		return
 	}
 	if s.isCovered(sh, e.subject, e.at) {

@@ -21,5 +21,6 @@
 //
 // TestDeclaredCountersAgreeWithAList in package check is the reference for all values.
 //
-// A sliding window can be an eighth longer if it has 128 payments of the subject, or 32 within a day. A quarter of the memory recognizes repeated checks.
+// A sliding window can be an eighth longer if it has 128 payments of the subject, or 32 within a day. A quarter of the
+// memory recognizes repeated checks.
 package declared

@@ -54,8 +54,8 @@ func (l tileList) prune(w *rules.Window, start int64) []word {
 	return kept
 }
 
-// mergeable returns how many of the first tiles may be merged, and at least 1. No busy day begins from the second
-// tile up to the index busy, which it also returns for the next call.
+// mergeable returns how many of the first tiles may be merged, and at least 1. The tiles are in the order of time. busy
+// is the index at which the search for a day with busyDay payments continues, and is returned for the next call.
 func mergeable(w *rules.Window, tiles []tile, busy int) (length, _ int) {
 	for end := stepEnd(w, tiles[0].last); length < len(tiles) && tiles[length].last < end; length++ {
 		busy = max(busy, length+1)

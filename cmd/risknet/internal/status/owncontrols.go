@@ -69,7 +69,7 @@ func (s *statusJSON) warnOfDifferentSettings(cmd *cobra.Command) {
 		if first == nil {
 			firstName, first = n.Name, own
 		}
-		keys := slices.DeleteFunc(slices.Sorted(maps.Keys(first)), func(key string) bool { return own[key] == "" || first[key] == own[key] })
+		keys := slices.DeleteFunc(slices.Sorted(maps.Keys(first)), func(key string) bool { return first[key] == own[key] })
 		if len(keys) > 0 {
 			cli.Note(cmd, "warning: %s and %s differ in these settings, so the same request can get different results: %s; use the same values in both node.yaml files",
 				firstName, n.Name, strings.Join(keys, ", "))
