@@ -53,7 +53,7 @@ type period struct {
 	formerProgram *rules.Program    // the former set; nil after the first day
 	neededFacts   rules.NeededFacts // facts that these sets and the staged set read
 
-	utcOffsetMinutes int16 // of the active set; decides when a day begins for the counters
+	utcOffset time.Duration // of the active set; decides when a day begins for the counters
 }
 
 // noActiveRules is the initial, empty value of a checker's rules.
@@ -142,7 +142,7 @@ func (n *nextRules) replace(old *activeRules) *activeRules {
 // If the former set does not compile, no rule can be braked. The compile error is ignored, because
 // it was reported when that set was activated.
 func (a *activeRules) prepare(old *activeRules, now int64) {
-	a.waiting = a.counters.findWaiting(a.program, a.brakedRules, func() []EarlierSet { return a.earlierSets(old, now) }, now)
+	a.waiting = a.counters.findWaiting(a.program, a.brakedRules, func() []EarlierSet { return a.earlierSets(old, now) })
 	if a.formerProgram = nil; a.formerSet.Version != 0 && (len(a.brakedRules) > 0 || now < a.firstDayStart()+firstDay) {
 		a.formerProgram, _ = old.compile(a.formerSet)
 	}
@@ -174,7 +174,7 @@ func (a *activeRules) newPeriodUntil(until int64) period {
 	if a.program == nil {
 		return p
 	}
-	p.utcOffsetMinutes = int16(a.program.UTCOffset() / time.Minute)
+	p.utcOffset = a.program.UTCOffset()
 	off, formerOff := rulesOffUntil(a.rulesOff, until), rulesOffUntil(a.formerRulesOff, until)
 	p.program = a.waiting.running(a.program, slices.Concat(off, a.brakedRules))
 	p.neededFacts.Merge(a.program.NeededFacts())

@@ -91,8 +91,6 @@ type Config struct {
 	// Alarm is called with a *DamageError, *RulesError or *BuildError. It must not block, because it
 	// may run on a check's goroutine. It may be nil, because the counters show these errors too.
 	Alarm func(error)
-
-	liveAttempts *Checker // the node's checker, if this one refills its counters
 }
 
 const minRecentKeys = 65_536

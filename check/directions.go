@@ -1,7 +1,7 @@
 package check
 
 import (
-	"github.com/risknet/risknet/check/internal/counters"
+	"github.com/risknet/risknet/check/internal/attempts"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -21,7 +21,7 @@ func directedHash(s *Subject, hash uint64) uint64 {
 	if hash == 0 || s.isOnPayeesSide() == usuallyReceives(s.Kind) {
 		return hash
 	}
-	return max(1, counters.MixHashes(hash, oppositeDirection))
+	return max(1, attempts.MixHashes(hash, oppositeDirection))
 }
 
 // counterHash is directedHash once all nodes know both directions.

@@ -3,7 +3,6 @@ package check
 import (
 	"slices"
 
-	"github.com/risknet/risknet/check/internal/counters"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
@@ -12,21 +11,16 @@ import (
 // If payments were evicted, the facts are lower bounds. The rules then also run on the upper bounds, and a payment
 // gets step_up only if that makes a difference.
 
-// upperFacts are a subject's facts, including all that it may have lost.
-type upperFacts struct {
-	subject *countedSubject
-	facts   rules.Velocity
+// upperBound is the most that a fact can be.
+type upperBound struct {
+	fact         *int64
+	value, known int64
 }
 
-// addUpperFacts adds a subject to w.upper, if it may have lost something. known holds its facts.
-func (w *workspace) addUpperFacts(store *counters.Store, s *countedSubject, known *rules.Velocity) {
-	upper := upperFacts{s, *known}
-	isRaised := store.AddLost(w.paymentOf(s), &upper.facts)
-	if s.isRead(rules.Refund, &w.programs.neededFacts) {
-		isRaised = store.AddLostRefunds(w.paymentOf(s), &upper.facts.Setbacks) || isRaised
-	}
-	if isRaised {
-		w.upper = append(w.upper, upper)
+// raise raises a fact to an identifier's value, and notes how much that may have lost.
+func (w *workspace) raise(fact *int64, value, lost int64) {
+	if *fact = max(*fact, value); lost > 0 {
+		w.upper = append(w.upper, upperBound{fact: fact, value: addCapped(value, lost)})
 	}
 }
 
@@ -49,25 +43,14 @@ func (w *workspace) addLostReason(program *rules.Program, decided *rules.Decisio
 }
 
 func (w *workspace) decideOnUpperFacts(program *rules.Program) {
-	var byRole [risk.Roles]rules.Velocity
-	var byKind [risk.Kinds]rules.Velocity
-	for _, upper := range w.upper {
-		s := upper.subject
-		byRole[s.role], byKind[s.kind] = w.facts.ByRole[s.role].Moves, w.facts.ByKind[s.kind].Moves
-	}
-	for _, upper := range w.upper {
-		w.mergeFacts(upper.subject, &upper.facts)
-	}
-	known := w.facts.Counters
-	if len(w.declared.upper) > 0 {
-		w.facts.Counters = w.declared.upper
+	for i := range w.upper {
+		upper := &w.upper[i]
+		upper.known, *upper.fact = *upper.fact, max(*upper.fact, upper.value)
 	}
 	program.Decide(&w.facts, &w.upperDecision)
-	w.facts.Counters = known
 	clear(w.upperDecision.Unknown) // release the strings of the caller's query
-	for _, upper := range w.upper {
-		s := upper.subject
-		w.facts.ByRole[s.role].Moves, w.facts.ByKind[s.kind].Moves = byRole[s.role], byKind[s.kind]
+	for _, upper := range slices.Backward(w.upper) {
+		*upper.fact = upper.known
 	}
 }
 

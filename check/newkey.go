@@ -1,16 +1,17 @@
 package check
 
 import (
+	"cmp"
+	"math/bits"
 	"slices"
 	"time"
 
-	"github.com/risknet/risknet/check/internal/counters"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/rules"
 )
 
-// keyChanges says from when the counters are complete. While two token keys are in use, a subject takes its counts
-// over from the older one, without its counterparties. After that, only a raw identifier can; see [Query.Closed].
+// keyChanges says from when the counters are complete. While two token keys are in use, a check links a subject's
+// counts under both, but not its counterparties. After that, only a raw identifier can; see [Query.Closed].
 type keyChanges struct{ counts, parties keyChange }
 
 type keyChange struct {
@@ -34,19 +35,21 @@ func (d *VelocityCounters) SetKeyChanges(oldestSince, newestSince int64) {
 	d.keyChanges.Store(&keyChanges{counts: newKeyChange(oldestSince), parties: newKeyChange(newestSince)})
 }
 
-func (w *workspace) addKeyChangeNote(q *Query, changes *keyChanges, wants *rules.NeededFacts) {
-	lacksClosedKey := func(s countedSubject) bool { return len(q.tokensOf(s.subject)[1]) == 0 }
-	windowStart := w.now - counters.LongestWindow(wants.Windows).Milliseconds()
-	earliest := min(windowStart, w.now-neededHabitRetention(wants.Habits).Milliseconds())
-	if wants.Today {
-		earliest = min(earliest, w.payment.Midnight())
+func (w *workspace) addKeyChangeNote(q *Query, changes *keyChanges) {
+	lacksClosedKey := func(use counterUse) bool { return len(q.tokensOf(bits.TrailingZeros32(use.subjects))[1]) == 0 }
+	var note *Note
+	for i := range w.counting.counters {
+		c := &w.counting.counters[i]
+		switch start := max(c.Window.Start(w.now), w.now-c.Reach()); {
+		case !c.IsBuiltIn || c.Only == rules.Suspicious || !c.isRead():
+		case c.HasDistinct && start < changes.parties.at:
+			note = changes.parties.note
+		case start < changes.counts.at && slices.ContainsFunc(c.uses, lacksClosedKey):
+			note = cmp.Or(note, changes.counts.note)
+		}
 	}
-	switch {
-	case len(w.countedSubjects) == 0:
-	case wants.Parties && windowStart < changes.parties.at:
-		w.addNote(changes.parties.note)
-	case earliest < changes.counts.at && slices.ContainsFunc(w.countedSubjects, lacksClosedKey):
-		w.addNote(changes.counts.note)
+	if note != nil {
+		w.addNote(note)
 	}
 }
 
@@ -61,10 +64,9 @@ func (c *Checker) ReadsBeforeKeyChange(now int64) bool {
 	if changes == nil || changes.counts.at == 0 {
 		return false
 	}
-	window, readsHabits := c.neededHistory(now)
-	reach := max(window, neededHabitRetention(readsHabits)).Milliseconds()
+	reach := int64(0)
 	for _, counter := range c.Load().ownPeriodAt(now).neededFacts.Counters {
-		reach = max(reach, counter.Window.Millis)
+		reach = max(reach, counter.Reach())
 	}
 	return now-reach < changes.counts.at+maxKeyOverlap.Milliseconds()
 }

@@ -3,7 +3,6 @@ package check
 import (
 	"slices"
 	"sync/atomic"
-	"time"
 
 	"github.com/risknet/risknet/rules"
 )
@@ -57,7 +56,7 @@ func (c *Checker) prepareOwnRules(set OwnRules) *ownRules {
 		set.Earlier = func() []EarlierSet { return nil }
 	}
 	own := &ownRules{OwnRules: set, id: rules.OwnSetID(set.Program.Hash())}
-	own.waiting = c.config.Dynamics.findWaiting(set.Program, set.Braked, set.Earlier, c.config.Now().UnixMilli())
+	own.waiting = c.config.Dynamics.findWaiting(set.Program, set.Braked, set.Earlier)
 	own.running = own.waiting.running(set.Program, set.Braked)
 	if set.Former != nil && len(set.Braked) > 0 {
 		own.brakeFallback = set.Former.WithOnly(replacementIDs(set.Program, set.Former, set.Braked)...)
@@ -95,8 +94,8 @@ func (w *workspace) selectRules(view *View, q *Query, now int64) {
 // day begins.
 func (v *View) ownPeriodAt(now int64) *period { return v.own.extend(v.rules.periodAt(now)) }
 
-// extend returns p with the facts that the own rules need. o may be nil. The counters know only one
-// midnight, which is that of the hub's set if this reads them too.
+// extend returns p with the facts that the own rules need. o may be nil. A paid_… fact knows only one
+// midnight, which is that of the hub's set if this reads it too.
 func (o *ownRules) extend(p *period) *period {
 	if o == nil {
 		return p
@@ -109,8 +108,8 @@ func (o *ownRules) extend(p *period) *period {
 		if program == nil {
 			continue
 		}
-		if !extended.neededFacts.Today && program.NeededFacts().Today {
-			extended.utcOffsetMinutes = int16(program.UTCOffset() / time.Minute)
+		if !extended.neededFacts.ReadsToday() && program.NeededFacts().ReadsToday() {
+			extended.utcOffset = program.UTCOffset()
 		}
 		extended.neededFacts.Merge(program.NeededFacts())
 	}

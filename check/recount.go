@@ -12,12 +12,9 @@ import (
 )
 
 const (
-	minRecountBytes = 4 << 20
-	maxRecountBytes = 512 << 20
+	minRecountBytes, maxRecountBytes = 4 << 20, 512 << 20
 	// recountedSubjects is a generous number of counted subjects in one check.
 	recountedSubjects = 6
-	// firstRecountSubjects sets the size with which the table of payments starts.
-	firstRecountSubjects = 1 << 15
 )
 
 // NewRecounter returns a checker with empty counters, for [Checker.Recount], [Checker.Correct] and
@@ -30,30 +27,23 @@ func (c *Checker) NewRecounter(checks int, now func() time.Time, own ...*rules.P
 		return nil
 	}
 	network := c.Load().rules.periodAt(c.config.Now().UnixMilli())
-	needed, utcOffsetMinutes := rules.NeededFacts{}, network.utcOffsetMinutes
+	needed, utcOffset := rules.NeededFacts{}, network.utcOffset
 	for _, program := range own {
-		if !network.neededFacts.Today && !needed.Today { // see ownRules.extend
-			utcOffsetMinutes = int16(program.UTCOffset() / time.Minute)
+		if !network.neededFacts.ReadsToday() && !needed.ReadsToday() { // see ownRules.extend
+			utcOffset = program.UTCOffset()
 		}
 		needed.Merge(program.NeededFacts())
 	}
-	empty := c.recountCounters(checks)
-	if needed.Habits || needed.StolenCardSigns {
-		empty.SetMaxHabits(int(empty.bytes / 2 / BytesPerHabit))
-	}
-	return c.newRecounter(empty, now, &needed, utcOffsetMinutes)
+	bytes := min(c.config.Dynamics.bytes, maxRecountBytes, minRecountBytes+int64(checks)*recountedSubjects*bytesPerCount)
+	return c.newRecounter(NewVelocityCounters(0, 0, bytes), now, &needed, utcOffset)
 }
 
-// recountCounters returns empty counters for this many checks.
-func (c *Checker) recountCounters(checks int) *VelocityCounters {
-	live := c.config.Dynamics
-	bytes := min(live.bytes, maxRecountBytes, minRecountBytes+int64(checks)*recountedSubjects*bytesPerCount)
-	return NewVelocityCounters(min(live.subjects, firstRecountSubjects), 0, bytes)
-}
-
-func (c *Checker) newRecounter(empty *VelocityCounters, now func() time.Time, needed *rules.NeededFacts, utcOffsetMinutes int16) *Checker {
-	view, p := c.Load(), period{end: math.MaxInt64, utcOffsetMinutes: utcOffsetMinutes}
+func (c *Checker) newRecounter(empty *VelocityCounters, now func() time.Time, needed *rules.NeededFacts, utcOffset time.Duration) *Checker {
+	view, p := c.Load(), period{end: math.MaxInt64, utcOffset: utcOffset}
 	p.neededFacts.Merge(needed)
+	for _, definition := range needed.Counters {
+		empty.registry.Get(definition)
+	}
 	recounter := &Checker{config: Config{
 		Dynamics: empty, Now: now, Institution: c.config.Institution, IsPlaceholder: c.config.IsPlaceholder,
 	}}
@@ -84,7 +74,7 @@ func (c *Checker) Recount(q *Query, given *risk.Verdict, facts *rules.Facts) (is
 	w.resetVelocity()
 	defer w.endTurn()
 	reasons := len(given.Reasons)
-	w.setVelocity(q)
+	w.setVelocity(q, facts != nil)
 	isComplete = len(given.Reasons) == reasons // only fullMemoryNote can be added here
 	given.Reasons = given.Reasons[:reasons]
 	w.countPayment(q)
@@ -114,8 +104,15 @@ func (w *workspace) raiseStoredCounters(stored *rules.Facts) {
 }
 
 func raiseCounters(stored, rebuilt *rules.Velocity) {
-	mergeCounts(stored, rebuilt)
-	mergeSetbacks(&stored.Setbacks, &rebuilt.Setbacks)
+	for w := range rules.Windows {
+		stored.Count[w], stored.Amount[w] = max(stored.Count[w], rebuilt.Count[w]), max(stored.Amount[w], rebuilt.Amount[w])
+		stored.Parties[w] = max(stored.Parties[w], rebuilt.Parties[w])
+		s, r := &stored.Setbacks, &rebuilt.Setbacks
+		s.DeclinedCount[w], s.FraudCount[w] = max(s.DeclinedCount[w], r.DeclinedCount[w]), max(s.FraudCount[w], r.FraudCount[w])
+		s.RefundCount[w], s.RefundAmount[w] = max(s.RefundCount[w], r.RefundCount[w]), max(s.RefundAmount[w], r.RefundAmount[w])
+	}
+	stored.PaidCountToday, stored.PaidAmountToday = max(stored.PaidCountToday, rebuilt.PaidCountToday), max(stored.PaidAmountToday, rebuilt.PaidAmountToday)
+	stored.StolenCardSigns = max(stored.StolenCardSigns, rebuilt.StolenCardSigns)
 	if rebuilt.Payments > stored.Payments {
 		stored.Payments, stored.Mean, stored.Spread, stored.Excess = rebuilt.Payments, rebuilt.Mean, rebuilt.Spread, rebuilt.Excess
 	}

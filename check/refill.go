@@ -1,124 +1,131 @@
 package check
 
 import (
+	"context"
+	"math"
 	"time"
 
+	"github.com/risknet/risknet/check/countlog"
+	"github.com/risknet/risknet/check/internal/attempts"
 	"github.com/risknet/risknet/check/internal/counters"
+	"github.com/risknet/risknet/check/internal/legacy"
 	"github.com/risknet/risknet/rules"
 )
 
-// Refill counts stored checks and outcomes into the counters of a node, while that node goes on answering. Pass its
-// Checker the history, as for [Checker.NewRecounter].
-//
-// A declared counter recognizes what it has, so it gets the payments directly. Built-in counters are rebuilt apart, and
-// then merged.
+// Refill prepares new contents for some counters of a node, while that node goes on answering. They begin as a
+// checkpoint, or empty. Pass its Checker any stored decisions that precede the log, as for [Checker.NewRecounter].
 type Refill struct {
 	*Checker
+	// Now is the time that the replay of decisions has reached.
+	Now int64
+
 	live    *Checker
-	rebuild *counters.Rebuild // nil before FollowLive
-
-	// These are only for [Checker.NewCrashRefill].
-	feed     *PaymentFeed
-	position uint64
-	events   []byte
+	skipped map[uint64]bool
 }
 
-// NewCounterRefill returns a refill of some declared counters, for about this many checks. It also returns a switch for
-// each counter, which is off.
-func (c *Checker) NewCounterRefill(definitions []*rules.Counter, checks int, now func() time.Time) (*Refill, []*DeclaredCounter) {
-	r := &Refill{Checker: c.newRecounter(c.recountCounters(checks), now, &rules.NeededFacts{Counters: definitions}, 0), live: c}
-	r.config.liveAttempts = c
-	var switches []*DeclaredCounter
-	for _, definition := range definitions {
-		switches = append(switches, r.config.Dynamics.declared.Borrow(c.config.Dynamics.declared.Get(definition)))
-	}
-	return r, switches
-}
-
-// NewBuiltInRefill returns a refill of the built-in counters that some rules read.
-func (c *Checker) NewBuiltInRefill(programs []*rules.Program, now func() time.Time) *Refill {
-	live := c.config.Dynamics
-	// Tables of payments can be merged only if they have the same size.
-	return c.newBuiltInRefill(NewVelocityCounters(live.subjects, live.payments, live.bytes), programs, now)
-}
-
-// NewCrashRefill is like NewBuiltInRefill, for about this many checks that the counters may already have. The node and its
-// siblings get them one by one, as from a sibling's feed. Merging would lose those of a busy subject.
-func (c *Checker) NewCrashRefill(programs []*rules.Program, checks int, now func() time.Time) *Refill {
-	r := c.newBuiltInRefill(c.recountCounters(checks), programs, now)
-	r.feed = r.config.Dynamics.StartFeed()
+// NewRefill returns a refill without counters.
+func (c *Checker) NewRefill() *Refill {
+	live, r := c.config.Dynamics, &Refill{live: c, skipped: map[uint64]bool{}}
+	empty := NewVelocityCounters(0, 0, min(live.bytes, maxRecountBytes))
+	empty.refilled, empty.registry = r, counters.NewRegistry(math.MaxInt64)
+	empty.registry.Manage(func(uint64) CounterStage { return CounterReady })
+	r.Checker = c.newRecounter(empty, func() time.Time { return time.UnixMilli(r.Now) }, &rules.NeededFacts{}, 0)
 	return r
 }
 
-func (c *Checker) newBuiltInRefill(empty *VelocityCounters, programs []*rules.Program, now func() time.Time) *Refill {
-	var needed rules.NeededFacts
-	for _, program := range programs {
-		needed.Merge(program.NeededFacts())
+// Add adds a counter with the contents that it begins with.
+func (r *Refill) Add(definition *rules.Counter, s *CounterStore) {
+	registry := r.config.Dynamics.registry
+	registry.SetStore(registry.Get(definition), s)
+	r.Needed().Merge(&rules.NeededFacts{Counters: []*rules.Counter{definition}})
+	for _, c := range registry.All() {
+		c.Store().SetRecentBytes(r.live.config.Dynamics.registry.RecentBytes())
 	}
-	needed.Counters = nil
-	if needed.Habits || needed.StolenCardSigns {
-		empty.SetMaxHabits(c.config.Dynamics.habits)
-	}
-	utcOffsetMinutes := c.Load().ownPeriodAt(c.config.Now().UnixMilli()).utcOffsetMinutes
-	r := &Refill{Checker: c.newRecounter(empty, now, &needed, utcOffsetMinutes), live: c}
-	r.config.liveAttempts = c
-	return r
 }
 
-// EndRecord must follow each record.
-func (r *Refill) EndRecord() error {
-	if r.feed == nil {
-		return nil
+// Enable lets a counter get the next decisions, or not.
+func (r *Refill) Enable(id uint64, isEnabled bool) { r.skipped[id] = !isEnabled }
+
+// Remove stops filling a counter.
+func (r *Refill) Remove(id uint64) {
+	if registry := r.config.Dynamics.registry; registry.Find(id) != nil {
+		registry.SetStore(registry.Find(id), nil)
 	}
-	r.events, r.position, _ = r.feed.Append(r.events[:0], r.position, maxFeedBytes) // one record does not fill a feed
-	live := r.live.config.Dynamics
-	err := live.ApplyFeed(r.events, r.live.config.Now().UnixMilli(), 0, func(*Query) {})
-	live.store.PassOn(r.events)
-	return err
 }
 
 // Needed returns the facts that the refill counts.
 func (r *Refill) Needed() *rules.NeededFacts { return &r.Load().rules.periods[0].neededFacts }
 
-// HasBuiltIns reports whether the refill comes from [Checker.NewBuiltInRefill].
-func (r *Refill) HasBuiltIns() bool { return r.feed == nil && len(r.Needed().Counters) == 0 }
+// SetCompleteSince sets the end of the last period whose decisions were deleted, or not stored.
+func (r *Refill) SetCompleteSince(at int64) { r.config.Dynamics.completeSince = at }
 
-// FollowLive makes Merge include the node's counts from now on. The history must then be read to its end. The caller
-// must call stop, even if it does not merge.
-func (r *Refill) FollowLive() (stop func()) {
-	r.rebuild = r.live.config.Dynamics.store.StartRebuild(r.config.Dynamics.store)
-	return r.rebuild.Done
+// keepAttempt tells the node of a payment that it may have forgotten, so that its next check counts once.
+func (r *Refill) keepAttempt(order uint64, a *attempts.Attempt) {
+	if now := r.live.config.Now().UnixMilli(); now-a.FirstAt() < firstDay {
+		r.live.config.Dynamics.payments.Put(order, a, now)
+	}
 }
 
-// Merge gives the node the rebuilt built-in counters, and the attempts of the last day, so that their next checks
-// count once.
-func (r *Refill) Merge() error {
-	if r.feed != nil {
-		return nil
-	}
-	if r.rebuild == nil {
-		r.FollowLive()
-	}
-	now := func() int64 { return r.live.config.Now().UnixMilli() }
-	return r.rebuild.Merge(now, r.live.Load().ownPeriodAt(now()).utcOffsetMinutes)
+// OldFiles are the files in which releases up to v0.10.0 have saved the built-in counters.
+type OldFiles = legacy.Files
+
+// FindOldFiles lists them.
+var FindOldFiles = legacy.Find
+
+// Convert returns the contents of some built-in counters, by ID, and takes the payments of the last day. A counter is
+// left out if the files say that it has lost payments, unless keepsAll is set. The present is between two times.
+func (r *Refill) Convert(ctx context.Context, files *OldFiles, definitions []*rules.Counter, keepsAll bool, earliest, latest int64) (map[uint64]*CounterStore, error) {
+	return files.Convert(ctx, definitions, keepsAll, earliest, latest, func(order uint64, a *attempts.Attempt) {
+		r.config.Dynamics.payments.Put(order, a, a.FirstAt())
+		r.keepAttempt(order, a)
+	})
 }
 
-// identifyInLive names a stored check as the node did, if the replay has not seen the payment's earlier checks.
-func (w *workspace) identifyInLive(assumed uint64) {
-	live := w.checker.config.liveAttempts
-	if live == nil || w.attempt.FirstAt != 0 {
-		return
-	}
-	now := live.config.Now().UnixMilli()
-	if now-w.now > 2*firstDay {
-		return
-	}
-	attempt := w.attempt
-	attempt.Hash = assumed
-	if live.config.Dynamics.store.End(&attempt, counters.NoEnding, now); attempt.FirstAt != 0 && attempt.FirstAt <= w.now {
-		w.attempt.Hash = attempt.Hash
-		if attempt.FirstAt < w.now {
-			w.attempt.FirstAt = attempt.FirstAt
+// maxPausedBytes of the log are replayed in about a millisecond.
+const maxPausedBytes = 64 << 10
+
+// GoLive replays the log into the contents, and gives them to the node's counters. Only the last records are replayed
+// while checks wait. accept is called for each counter at that moment, so it must be quick.
+func (r *Refill) GoLive(ctx context.Context, accept func(c *Counter, hasGap bool) bool) error {
+	live, all := r.live.config.Dynamics, r.config.Dynamics.registry
+	w, q, from := r.borrowWorkspace(), new(Query), live.log.Ends()
+	defer w.giveBack()
+	r.SetCompleteSince(0)
+	starts := map[*Counter]countlog.Positions{}
+	for _, c := range all.All() {
+		if c.Store() != nil {
+			starts[c] = c.Store().Positions()
+			for run := range from {
+				from[run] = min(from[run], starts[c][run])
+			}
 		}
 	}
+	onGap := func(end countlog.Position) {
+		for c, start := range starts {
+			c.HasGap.Store(c.HasGap.Load() || start[end.Run] < end.Offset)
+		}
+	}
+	replay := func() {
+		now := max(r.live.config.Now().UnixMilli(), r.live.Load().Time)
+		live.log.Replay(from, onGap, func(at countlog.Position, frame countlog.Frame) bool {
+			if w.decodeRecord(q, at, frame, now) {
+				w.applyDecoded(q)
+			}
+			return ctx.Err() == nil
+		})
+	}
+	for passes := 0; passes < 100 && live.log.Ends().BytesAfter(from) > maxPausedBytes; passes++ {
+		replay()
+	}
+	live.gate.Lock()
+	defer live.gate.Unlock()
+	if replay(); ctx.Err() != nil {
+		return ctx.Err()
+	}
+	for c := range starts {
+		if target := live.registry.Find(c.ID); target != nil && accept(target, c.HasGap.Load()) {
+			live.registry.SetStore(target, c.Store())
+		}
+	}
+	return nil
 }

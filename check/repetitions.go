@@ -1,33 +1,51 @@
 package check
 
 import (
+	"github.com/risknet/risknet/check/internal/attempts"
 	"github.com/risknet/risknet/check/internal/counters"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/risk/payment"
 	"github.com/risknet/risknet/rules"
 )
 
-// describeAttempt sets w.attempt. Its Hash identifies a payment or a refund, and is stable across processes. It
-// covers transaction id, amount, currency and payee. Without an id, [Query.DecisionID] takes its place, so that only an
-// outcome finds the payment again. If that is missing too, it is 0.
-func (w *workspace) describeAttempt(q *Query, payer party, currency string, salt uint64) {
+// describePayment begins the record of a check.
+func (w *workspace) describePayment(q *Query) {
 	p := &q.Payment
-	w.attempt = counters.Check{Amount: p.Amount, Now: w.now, IsIn: w.phase == risk.PhaseIn, IsLater: q.IsPast || q.IsLookUp}
-	w.isRefund = p.IsRefund && w.phase == risk.PhasePost && p.Amount > 0
-	if !w.isAboutPayment(p) && !w.isRefund { // a look-up of a counted payment must not see that payment either
+	w.record = record{salt: w.checker.institutionSalt(q), event: counters.Event{Now: w.now, Seen: w.now, At: w.now, Amount: p.Amount, Currency: currencyOf(p.Currency)}}
+	if e := &w.record.event; q.IsPast {
+		if e.State = counters.IsRow; 0 < p.Time && p.Time < w.now {
+			e.At = p.Time
+		}
+	}
+	w.knownHashes, w.earlier = 0, attempts.Attempt{}
+	w.findParties(q)
+	w.attempt = attempts.Check{Amount: p.Amount, Now: w.now, IsIn: w.phase == risk.PhaseIn, IsLater: q.IsPast || q.IsLookUp}
+	switch {
+	case p.IsRefund && w.phase == risk.PhasePost && p.Amount > 0:
+		w.record.kinds = 1 << rules.Refunded
+	case w.isAboutPayment(p): // a look-up of a counted payment must not see that payment either
+		w.record.kinds = ofPayments
+	default:
 		return
 	}
-	letters := uint64(0)
+	w.describeAttempt(q)
+}
+
+// describeAttempt sets the hashes of w.attempt. Its Hash identifies a payment or a refund, and is stable across
+// processes. It covers transaction id, amount, currency and payee. Without an id, [Query.DecisionID] takes its place, so
+// that only an outcome finds the payment again. If that is missing too, it is 0.
+func (w *workspace) describeAttempt(q *Query) {
+	p, currency, letters := &q.Payment, payment.CurrencyCode(q.Payment.Currency), uint64(0)
 	for i := range min(len(currency), 4) {
 		letters = letters<<8 | uint64(currency[i])
 	}
 	idHash := hashID(p.TransactionID)
-	if idHash != 0 && !w.isRefund {
-		w.attempt.Order = max(1, counters.MixHashes(idHash, letters^salt))
+	if idHash != 0 && w.record.kinds == ofPayments {
+		w.attempt.Order = max(1, attempts.MixHashes(idHash, letters^w.record.salt))
 		w.addParties(q, risk.RolePayer)
 		w.addParties(q, risk.RolePayee)
-		if payer.kind == risk.KindDevice { // it may change, so the attempt only notes that there is one
-			w.attempt.Parties.Add(risk.RolePayer, payer.kind, 0)
+		if payer := w.parties[risk.RolePayer]; payer >= 0 && q.Subjects[payer].Kind == risk.KindDevice {
+			w.attempt.Parties.Add(risk.RolePayer, risk.KindDevice, 0) // it may change, so the attempt only notes that there is one
 		}
 	}
 	// Here a placeholder is as good as any payee. A stored answer has only tokens, which do not reveal
@@ -42,7 +60,7 @@ func (w *workspace) describeAttempt(q *Query, payer party, currency string, salt
 	if idHash == 0 {
 		return
 	}
-	w.attempt.Hash = max(1, counters.MixHashes(counters.MixHashes(idHash, payee), counters.MixHashes(uint64(p.Amount), letters)))
+	w.attempt.Hash = max(1, attempts.MixHashes(attempts.MixHashes(idHash, payee), attempts.MixHashes(uint64(p.Amount), letters)))
 }
 
 // addParties adds the identifiers of a role to w.attempt. Device and address can change during a payment.
@@ -74,76 +92,69 @@ func hashID(id string) uint64 {
 	return max(1, h)
 }
 
-// setKeys derives the subjects' keys from w.attempt.
-func (w *workspace) setKeys() {
-	if w.attempt.Hash == 0 {
+// currencyOf returns a currency in 16 bits, or 0 if the payment names none. It is part of saved counters.
+func currencyOf(text string) uint16 {
+	const letters, letterBits = 3, 5
+	var packed, hash uint16
+	code := payment.CurrencyCode(text)
+	isCode := len(code) == letters
+	for i := range len(code) {
+		isCode = isCode && 'A' <= code[i] && code[i] <= 'Z'
+		packed, hash = packed<<letterBits|uint16(code[i]-'A'), hash*31+uint16(code[i])
+	}
+	switch {
+	case code == "":
+		return 0
+	case isCode:
+		return packed + 1
+	}
+	return 1<<(letters*letterBits) | hash>>2
+}
+
+// identifyPayment finds out which of the payments with its transaction id a check is about, and how that has counted.
+func (w *workspace) identifyPayment(q *Query) {
+	d, e := w.checker.config.Dynamics, &w.record.event
+	if w.attempt.Order != 0 {
+		w.earlier = d.payments.Identify(&w.attempt, &w.counting.lines)
+	}
+	if e.Payment = w.attempt.Hash; e.Payment == 0 {
+		e.Payment = d.uniquePayment(w.now)
+	}
+	if w.earlier.Stamp != 0 {
+		e.Earlier = earlierOf(&w.earlier)
+		e.State |= stateIf(w.earlier.IsSettledFor(&w.attempt), counters.IsSettled)
 		return
 	}
-	for i := range w.countedSubjects {
-		s := &w.countedSubjects[i]
-		s.key = max(1, counters.MixHashes(w.attempt.Hash, s.hash))
+	if q.IsPast && q.FindEarlier != nil && q.Payment.TransactionID != "" && w.record.kinds != 0 { // the table knows only a day
+		var advice risk.Advice
+		if e.Earlier.At, advice, w.record.wasCounted = q.FindEarlier(q); w.record.wasCounted != 0 {
+			e.Earlier.State = stateAfter(advice) | stateIf(advice == risk.Deny, counters.Released) | stateIf(!payment.Stops(advice), counters.Usual)
+			e.Earlier.Amount, e.State = e.Amount, e.State|counters.IsSettled
+			return
+		}
 	}
-}
-
-// identifyPayment finds out which of the payments with its transaction id a check is about.
-func (w *workspace) identifyPayment() {
-	if w.attempt.Order == 0 {
-		return
-	}
-	assumed := w.attempt.Hash
-	w.payment.Amounts = w.checker.config.Dynamics.store.Identify(&w.attempt)
-	w.identifyInLive(assumed)
-	if w.attempt.Hash != assumed {
-		w.setKeys()
-	}
-}
-
-// noteUncountedPre prepares to record the attempt of a check in phase pre that has no counted subject. The payer may
-// be known only at the in, and a repeated notification is recognised by its pre.
-func (w *workspace) noteUncountedPre(q *Query, wants *rules.NeededFacts) {
-	if w.attempt.Order != 0 && !w.attempt.IsIn && q.Foreign == nil {
-		w.store = w.checker.config.Dynamics.store
-		w.takeTurn(q, wants)
-		w.identifyPayment()
-	}
-}
-
-// compareParties tells a subject whether this check names its counterparty better than the earlier checks did.
-func (w *workspace) compareParties(s *countedSubject) {
-	before, now := w.attempt.Known.Standing(s.partyRole), w.attempt.Parties.Standing(s.partyRole)
-	wasOwnParty := s.role == s.partyRole && s.kind == risk.KindDevice // it stood for the payer
-	w.payment.IsFirstParty = now < before && (before == payment.Address || wasOwnParty)
-	w.payment.IsBetterParty = now < before && now == payment.Identifying
+	e.State |= counters.IsFirst
 }
 
 // takeTurn keeps other checks of the same order or payer waiting until this one is counted. Or they would all
-// pass a limit that only one of them fits. A payee has many checks at once, so it takes turns only for a daily limit.
-// A row of a file decides nothing, and may wait for the disk.
-func (w *workspace) takeTurn(q *Query, wants *rules.NeededFacts) {
+// pass a limit that only one of them fits. A row of a file decides nothing, and may wait for the disk.
+func (w *workspace) takeTurn(q *Query) {
 	if q.IsPast || !w.isPayment(&q.Payment) {
 		return
 	}
 	if w.attempt.Order != 0 {
 		w.turn.Add(w.attempt.Order)
 	}
-	readsCounts := wants.Windows != 0 || wants.Today
-	for i := range w.countedSubjects {
-		s := &w.countedSubjects[i]
-		if s.share == shareParties { // its stand-in takes the turn
-			continue
-		}
-		if readsCounts && s.role != risk.RolePayee && s.kind != risk.KindIP || wants.ReadsToday(s.role, s.kind) {
-			w.turn.Add(s.hash)
+	for i := range w.counting.uses {
+		if turn := w.counting.uses[i].turn; turn != 0 {
+			w.turn.Add(turn)
 		}
 	}
-	for i := range w.declared.uses {
-		w.turn.Add(w.declared.uses[i].turn)
-	}
-	w.checker.config.Dynamics.store.Take(&w.turn)
+	w.checker.config.Dynamics.payments.Take(&w.turn)
 }
 
 func (w *workspace) endTurn() {
 	if d := w.checker.config.Dynamics; d != nil {
-		d.store.Release(&w.turn)
+		d.payments.Release(&w.turn)
 	}
 }

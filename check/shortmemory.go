@@ -1,82 +1,61 @@
 package check
 
 import (
-	"fmt"
 	"sync"
 	"time"
 
 	"github.com/risknet/risknet/check/internal/counters"
 	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/rules"
 )
 
-// MemoryShortage describes a situation in which the node evicts payment data that an active rule
-// still needs. That rule then sees too few payments.
+// MemoryShortage says what the node has evicted, although an active rule still needs it.
 type MemoryShortage struct {
-	Needed      time.Duration // how far the rule looks back
-	Remembered  time.Duration // roughly how long an idle subject is remembered
-	ReadsHabits bool          // the rule reads usual amounts (habits), not counts
+	LacksCounts bool
+	// Habits is roughly how long an idle customer's habit is remembered. It is zero if that is long enough.
+	Habits time.Duration
 }
 
-// FindMemoryShortage compares how long payments are remembered with how far the active rules look
-// back. It returns nil if they are remembered long enough. A shortage of counts takes precedence over one
-// of habits.
-func (c *Checker) FindMemoryShortage() *MemoryShortage {
-	d := c.config.Dynamics // the payment counters
-	if d == nil {
-		return nil
-	}
+// FindMemoryShortage describes the built-in counters. A declared one has its own alarm.
+func (c *Checker) FindMemoryShortage() (shortage MemoryShortage) {
 	now := c.config.Now().UnixMilli()
-	window, readsHabits := c.neededHistory(now)
-	for _, candidate := range []MemoryShortage{
-		{Needed: window, Remembered: d.store.CountRetention(now)},
-		{Needed: neededHabitRetention(readsHabits), Remembered: d.store.HabitRetention(now), ReadsHabits: true},
-	} {
-		if candidate.Remembered < candidate.Needed {
-			return &candidate
+	for counter, store := range c.config.Dynamics.builtIns() {
+		switch lostUntil := store.LostUntil(); {
+		case lostUntil < max(counter.Window.Start(now), now-counter.Reach()):
+		case counter.Only == rules.Usual:
+			shortage.Habits = time.Duration(max(1, now-lostUntil)) * time.Millisecond
+		default:
+			shortage.LacksCounts = true
 		}
 	}
-	return nil
+	return shortage
 }
 
-// neededHistory returns the longest window that an active rule reads, or zero.
-func (c *Checker) neededHistory(now int64) (window time.Duration, readsHabits bool) {
-	needed := c.Load().ownPeriodAt(now).neededFacts
-	window = counters.LongestWindow(needed.Windows)
-	if needed.Today {
-		window = max(window, 24*time.Hour)
+// Shrink evicts subjects from some counters, until they take about the given bytes together.
+func Shrink(stores []*counters.Store, bytes, now int64) {
+	total := int64(0)
+	for _, s := range stores {
+		total += s.Bytes()
 	}
-	return window, needed.Habits
+	for i := 0; i < len(stores) && total > bytes; i++ {
+		stores[i].Shrink(int64(float64(stores[i].Bytes())/float64(total)*float64(bytes)), now)
+	}
 }
 
-// habitRetention is how long a node should remember the usual amounts of a customer who pays once a month.
-const habitRetention = 30 * 24 * time.Hour
-
-func neededHabitRetention(readsHabits bool) time.Duration {
-	if readsHabits {
-		return habitRetention
+// FitMemory keeps the counters of a recounter within their memory. A node has more to weigh, and does that itself.
+func (c *Checker) FitMemory() {
+	d := c.config.Dynamics
+	var stores []*counters.Store
+	total := int64(0)
+	for _, counter := range d.registry.All() {
+		stores, total = append(stores, counter.Store()), total+counter.Store().Bytes()
 	}
-	return 0
+	if total > d.room {
+		Shrink(stores, d.room*3/4, c.config.Now().UnixMilli())
+	}
 }
 
 // fullMemoryNote is added to each answer whose counts may be too low for lack of memory.
 var fullMemoryNote = sync.OnceValue(func() *Note {
 	return newCounterNote(i18n.Both("this node or another of the institution's nodes recently ran out of memory for velocity counters and dropped payments, so rules may count too few payments"))
 })
-
-// formatDuration formats d in a single unit, such as 30d, 5h, 12m or 40s.
-func formatDuration(d time.Duration) string {
-	for _, unit := range []struct {
-		length time.Duration
-		name   string
-	}{{24 * time.Hour, "d"}, {time.Hour, "h"}, {time.Minute, "m"}} {
-		if d >= 2*unit.length {
-			return fmt.Sprintf("%d%s", d/unit.length, unit.name)
-		}
-	}
-	return fmt.Sprintf("%ds", d/time.Second)
-}
-
-// String returns the actual and required retention, such as "5h instead of 30d".
-func (m *MemoryShortage) String() string {
-	return fmt.Sprintf("%s instead of %s", formatDuration(m.Remembered), formatDuration(m.Needed))
-}

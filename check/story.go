@@ -20,12 +20,11 @@ const storyBytes = 64 << 20
 func CountStory(ctx context.Context, program *rules.Program, story *rules.Story, facts *rules.Facts) {
 	var now time.Time
 	velocity := NewVelocityCounters(1024, 0, storyBytes)
-	velocity.SetMaxHabits(len(story.Earlier) * risk.MaxSubjects)
 	empty := &Checker{}
 	empty.view.Store(&View{protocol: risk.ProtocolVersion, rules: noActiveRules})
-	c := empty.newRecounter(velocity, func() time.Time { return now }, program.NeededFacts(), int16(program.UTCOffset()/time.Minute))
+	c := empty.newRecounter(velocity, func() time.Time { return now }, program.NeededFacts(), program.UTCOffset())
 	for _, definition := range program.NeededFacts().Counters {
-		velocity.declared.Get(definition).Store().NotePayment(0, story.Last.Payment.Time-story.History)
+		velocity.registry.Get(definition).Store().NotePayment(0, story.Last.Payment.Time-story.History)
 	}
 	for i, p := range append(slices.Clone(story.Earlier), story.Last) {
 		if ctx.Err() != nil {

@@ -3,48 +3,10 @@ package check
 import (
 	"slices"
 
-	"github.com/risknet/risknet/check/internal/declared"
 	"github.com/risknet/risknet/rules"
 )
 
 // A rule takes effect when its counters are filled. Until then it runs in shadow mode, and its former version stands in.
-
-// Types for the part of a node that fills, saves and copies declared counters.
-type (
-	// CounterRegistry holds the declared counters.
-	CounterRegistry = declared.Registry
-	// DeclaredCounter is one of them.
-	DeclaredCounter = declared.Counter
-	// CounterStage says what a counter means for its rules.
-	CounterStage = declared.Stage
-	// CounterSeries says what the node has of some built-in counters.
-	CounterSeries = declared.Series
-)
-
-// The stages of a declared counter.
-const (
-	CounterReady    = declared.Ready
-	CounterFilling  = declared.Filling
-	CounterBehind   = declared.Behind
-	CounterTooLarge = declared.TooLarge
-)
-
-// CounterStartLead is how many milliseconds ahead a fill lets a counter start to count live.
-const CounterStartLead = declared.StartLead
-
-// LoadCounter reads the contents of a declared counter.
-var LoadCounter = declared.Load
-
-// Declared returns the declared counters, and the memory that their contents may take.
-func (d *VelocityCounters) Declared() (registry *CounterRegistry, bytes int64) {
-	return d.declared, d.declaredBytes - d.declaredBytes/recentDivisor
-}
-
-// recentDivisor gives declared counters a part of their memory for recognizing recent payments.
-const recentDivisor = 4
-
-// BytesForDeclared returns the dynamics.bytes with which declared counters of this size fit.
-func BytesForDeclared(bytes int64) int64 { return bytes * recentDivisor / (recentDivisor - 1) }
 
 // EarlierSet is a set that was in force before the present one.
 type EarlierSet struct {
@@ -63,16 +25,16 @@ type waitingRules struct {
 }
 
 // findWaiting ignores the rules that are off. It calls earlier only if a rule waits.
-func (d *VelocityCounters) findWaiting(program *rules.Program, off []string, earlier func() []EarlierSet, now int64) (w waitingRules) {
+func (d *VelocityCounters) findWaiting(program *rules.Program, off []string, earlier func() []EarlierSet) (w waitingRules) {
 	if d == nil || program == nil {
 		return w
 	}
-	isEmpty := func(h rules.History) bool {
-		_, isFilled := d.declared.FilledAt(h, now)
+	isEmpty := func(c *rules.Counter) bool {
+		_, isFilled := d.registry.FilledAt(c.ID)
 		return !isFilled
 	}
-	for _, h := range program.Histories() {
-		at, _ := d.declared.FilledAt(h, now)
+	for _, c := range program.Counters() {
+		at, _ := d.registry.FilledAt(c.ID)
 		w.filledAt = max(w.filledAt, at)
 	}
 	w.ids = slices.DeleteFunc(enforcedIDs(program.RulesReading(isEmpty)), func(id string) bool { return slices.Contains(off, id) })
@@ -185,7 +147,7 @@ func (v *View) FirstDayStart() int64 { return v.rules.firstDayStart() }
 
 // FilledAt returns when the last counter of a program was filled, or 0.
 func (c *Checker) FilledAt(program *rules.Program) int64 {
-	return c.config.Dynamics.findWaiting(program, nil, func() []EarlierSet { return nil }, c.config.Now().UnixMilli()).filledAt
+	return c.config.Dynamics.findWaiting(program, nil, func() []EarlierSet { return nil }).filledAt
 }
 
 // Changed returns a channel that is closed when there is a newer view.

@@ -130,9 +130,7 @@ func newAuthorizationRecorder(checker *check.Checker) func(*apiv1.Decision, stri
 	return func(d *apiv1.Decision, result string, before payment.Counted) {
 		advice := readQuery(q, d)
 		switch q.Before = before; {
-		case result == decisions.Unverified:
-			checker.Correct(q, advice, check.Unverified)
-		case result == "declined":
+		case result == "declined", result == decisions.Unverified:
 			checker.Correct(q, advice, check.Declined)
 		case d.Authorization().GetResult() == "declined" && !slices.ContainsFunc(d.Outcomes, isApproval):
 			checker.Correct(q, advice, check.NotDeclined)
@@ -146,6 +144,7 @@ func newAuthorizationRecorder(checker *check.Checker) func(*apiv1.Decision, stri
 func newReportRecorder(checker *check.Checker) func(d *apiv1.Decision, report check.Report) {
 	return func(d *apiv1.Decision, report check.Report) {
 		q, _ := queryOfAnswer(d)
+		q.Before.IsRow = stored.IsPast(d)
 		checker.CountReport(q, report)
 	}
 }

@@ -15,7 +15,6 @@ import (
 	"github.com/risknet/risknet/node/base/owndata"
 	"github.com/risknet/risknet/node/base/shared"
 	"github.com/risknet/risknet/node/base/siblings"
-	"github.com/risknet/risknet/node/controls/countersync"
 	"github.com/risknet/risknet/node/controls/exceptions"
 	"github.com/risknet/risknet/node/controls/losses"
 	"github.com/risknet/risknet/node/controls/owncontrols"
@@ -74,7 +73,6 @@ type features struct {
 	partners        *partners.Service
 	escrows         *escrows.Service
 	paymentCounts   *usual.Keeper // hourly payment counts; the Counts API
-	counterSync     *countersync.Keeper
 	fills           *fills.Keeper
 	losses          *losses.Keeper
 	ownControls     *owncontrols.Guard
@@ -159,7 +157,7 @@ func (n *Node) openFeatures() (err error) {
 	f.imports.Copies = f.answers.Copies
 	f.answers.OnUnmatched, f.answers.LostAt = f.inbox.NoteUnmatchedOutcome, f.losses.LostAt
 	f.answers.RequireCaller = func(ctx context.Context) error { return n.features.checkService().RequireCaller(ctx) }
-	f.answers.AwaitCounters = func(ctx context.Context) error { return waitForRecount(ctx, n.checker) }
+	f.answers.AwaitCounters = f.fills.AwaitPayments
 	if err = f.followTokenKeys(n.store, n.checker, n.ready); err != nil {
 		return err
 	}
@@ -173,8 +171,6 @@ func (n *Node) openFeatures() (err error) {
 		}
 		outcomeCounting{}.Connect(f.answers.Archive, n.checker)
 	}
-	recordPayer := func(q *check.Query) { n.rules.brake.RecordPayer(q) } // the brake opens later
-	f.counterSync = countersync.New(f.env, n.checker, recordPayer)
 	f.trials = trials.NewService(f.env, f.answers, n.checker, n.store)
 	f.trials.Counters = outcomeCounting{}
 	if err = f.trials.OpenMemberRefusals(f.shared, f.inbox); err != nil {
@@ -187,7 +183,7 @@ func (n *Node) openFeatures() (err error) {
 	if f.identityChecks, err = exceptions.NewIdentityChecks(f.env, n.checker, checkService); err != nil {
 		return err
 	}
-	f.identityChecks.Failures = unverifiedPayments{n.checker, f.answers}
+	f.identityChecks.Failures = unverifiedPayments{n.checker, f.answers, f.fills}
 	f.identityChecks.Payments = verifiedPayments{checkService, f.answers}
 	if f.partners, err = n.openPartners(); err != nil {
 		return err
@@ -282,7 +278,6 @@ func (f *features) run(ctx context.Context, group *errgroup.Group) {
 	group.Go(func() error { return f.partners.Run(ctx) })
 	group.Go(func() error { return f.escrows.Run(ctx) })
 	group.Go(func() error { return f.paymentCounts.Run(ctx) })
-	group.Go(func() error { return f.counterSync.Run(ctx) })
 	group.Go(func() error { return f.fills.Run(ctx) })
 }
 

@@ -18,7 +18,7 @@ const (
 	memoryAlarmPause = 10 * time.Minute
 )
 
-// paymentMemory lets the velocity counters grow, and raises an alarm if their memory is too small for the active rules.
+// paymentMemory raises an alarm if the memory of the velocity counters is too small for the active rules.
 type paymentMemory struct {
 	*base
 	checker       *check.Checker
@@ -30,30 +30,23 @@ type paymentMemory struct {
 }
 
 func (m *paymentMemory) run(ctx context.Context) error {
-	counters := m.checker.VelocityCounters()
-	if counters == nil {
+	if m.checker.VelocityCounters() == nil {
 		return nil
 	}
 	m.alarmIfTooSmall() // the first sample of the rate
 	for env.Pause(ctx, memoryCheckInterval) {
-		counters.GrowHabits()
 		m.alarmIfTooSmall()
 	}
 	return nil
 }
 
-// losesCounts ignores forgotten habits, because a large acquirer always forgets some idle customers.
-func losesCounts(shortage *check.MemoryShortage) bool {
-	return shortage != nil && !shortage.ReadsHabits
-}
-
+// alarmIfTooSmall ignores forgotten habits, because a large acquirer always forgets some idle customers.
 func (m *paymentMemory) alarmIfTooSmall() {
-	forecast, shortage := m.checker.ForecastMemory(), m.checker.FindMemoryShortage()
-	isFull := losesCounts(shortage)
+	forecast, isFull := m.checker.ForecastMemory(), m.checker.FindMemoryShortage().LacksCounts
 	var err error
 	switch {
 	case isFull:
-		err = alarmkind.PaymentsForgotten.Errorf("the memory for payments is full: each subject's payments are remembered for %s, so active rules undercount payments; raise dynamics.bytes in node.yaml", shortage)
+		err = alarmkind.PaymentsForgotten.Errorf("the memory for payments is full and some were evicted, so active rules undercount payments; raise dynamics.bytes in node.yaml")
 	case forecast.WillRunOut:
 		err = alarmkind.CountersFilling.Errorf("the memory for payments will run out at the current rate, and active rules will then undercount payments; raise dynamics.bytes in node.yaml")
 	default:
@@ -80,12 +73,8 @@ func (m *paymentMemory) status(fills *apiv1.CounterFills) *apiv1.CounterMemory {
 		return nil
 	}
 	shortage := m.checker.FindMemoryShortage()
-	status := &apiv1.CounterMemory{
+	return &apiv1.CounterMemory{
 		Bytes: f.Bytes, WindowMs: f.Window.Milliseconds(), NeededBytes: f.NeededBytes, RepeatsMs: f.Repeats.Milliseconds(),
-		TooSmall: f.WillRunOut || losesCounts(shortage), Fills: fills,
+		TooSmall: f.WillRunOut || shortage.LacksCounts, HabitsMs: shortage.Habits.Milliseconds(), Fills: fills,
 	}
-	if shortage != nil && shortage.ReadsHabits {
-		status.HabitsMs = max(1, shortage.Remembered.Milliseconds())
-	}
-	return status
 }

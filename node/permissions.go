@@ -115,9 +115,8 @@ var permissions = []Permission{
 	{"/risknet.v1.Peers/IdentityChecks", scopeNone, scopeNone, scopeNone, scopeNone, scopeOwn},
 	{"/risknet.v1.SharedRecords/CopyRecords", scopeNone, scopeNone, scopeNone, scopeNone, scopeOwn},
 	{"/risknet.v1.Siblings/CopyNow", scopeNone, scopeNone, scopeNone, scopeNone, scopeOwn},
-	{"/risknet.v1.Siblings/FollowPayments", scopeNone, scopeNone, scopeNone, scopeNone, scopeOwn},
+	{"/risknet.v1.Siblings/FollowCounts", scopeNone, scopeNone, scopeNone, scopeNone, scopeOwn},
 	{"/risknet.v1.Siblings/CopyLogs", scopeNone, scopeNone, scopeNone, scopeNone, scopeOwn},
-	{"/risknet.v1.Siblings/ListCounters", scopeNone, scopeNone, scopeNone, scopeNone, scopeOwn},
 	{"/risknet.v1.Siblings/CopyCounter", scopeNone, scopeNone, scopeNone, scopeNone, scopeOwn},
 	{"/risknet.v1.Siblings/AwaitCopy", scopeOwn, scopeOwn, scopeNone, scopeOwn, scopeNone},
 	// A hint reports that a listing may be wrong. It contains no payment data.

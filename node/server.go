@@ -21,7 +21,6 @@ import (
 	"github.com/risknet/risknet/internal/sys/cores"
 	"github.com/risknet/risknet/node/base/env"
 	"github.com/risknet/risknet/node/base/siblings"
-	"github.com/risknet/risknet/node/controls/countersync"
 	"github.com/risknet/risknet/node/history/copies"
 	"github.com/risknet/risknet/node/history/fills"
 	"github.com/risknet/risknet/node/history/subjectindex"
@@ -61,7 +60,7 @@ func (n *Node) newServer(checks *serving.Service) *grpc.Server {
 	apiv1.RegisterDraftsServer(server, conflicts.DraftsServer{DraftsServer: n.features.drafts, Log: n.features.steps})
 	apiv1.RegisterImportsServer(server, n.features.imports)
 	apiv1.RegisterSharedRecordsServer(server, n.features.shared)
-	apiv1.RegisterSiblingsServer(server, siblingsServer{siblings.Service{Env: n.features.env}, n.features.counterSync, n.features.fills, n.features.answers.Copies})
+	apiv1.RegisterSiblingsServer(server, siblingsServer{siblings.Service{Env: n.features.env}, n.features.fills, n.features.answers.Copies})
 	apiv1.RegisterOwnDataServer(server, n.features.backups)
 	apiv1.RegisterOwnDataNodesServer(server, n.features.losses)
 	apiv1.RegisterActivityServer(server, &subjectindex.Service{
@@ -200,7 +199,6 @@ func newHealth() *health.Server {
 // siblingsServer joins the parts that answer the institution's other nodes.
 type siblingsServer struct {
 	siblings.Service
-	*countersync.Keeper
 	*counterFills
 	*historyCopies
 }

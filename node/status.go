@@ -73,7 +73,6 @@ func (n *Node) alarms() []error {
 		n.features.backups.Alarm(),
 		n.features.identityChecks.Alarm(),
 		loadError(&n.rules.memory.tooSmallAlarm),
-		n.features.counterSync.Alarm(),
 		n.features.fills.Alarm(),
 		loadError(&n.replication.clocks.skewAlarm),
 		n.institution.membershipError(),

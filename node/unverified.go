@@ -11,6 +11,7 @@ import (
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/node/history/answers"
+	"github.com/risknet/risknet/node/history/fills"
 	"github.com/risknet/risknet/node/serving/checklog"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/risk/payment"
@@ -19,19 +20,21 @@ import (
 // unverifiedPayments takes a payment out of paid_count_today and paid_amount_today if its payer has failed the
 // identity check.
 type unverifiedPayments struct {
-	checker *check.Checker
-	stored  *answers.Service
+	checker  *check.Checker
+	stored   *answers.Service
+	counters *fills.Keeper
 }
 
 // RecordFailure gets only the payer's subjects, so the stored answers supply the others.
 func (u unverifiedPayments) RecordFailure(ctx context.Context, named *check.Query) error {
-	if err := waitForCounters(ctx, u.checker); err != nil {
-		return err
-	}
+	return correcting(ctx, u.counters, func() error { return u.recordFailure(ctx, named) })
+}
+
+func (u unverifiedPayments) recordFailure(ctx context.Context, named *check.Query) error {
 	found, isComplete := u.stored.SearchTransaction(ctx, named.Institution, named.Payment.TransactionID)
 	if p := paymentAwaitingIdentity(found, named); p != nil {
 		for _, c := range p.Checks {
-			correctCounters(u.checker, c.Source, check.Unverified)
+			correctCounters(u.checker, c.Source, check.Declined)
 		}
 		if u.stored.Archive != nil {
 			u.stored.Archive.StoreUnverified(p)

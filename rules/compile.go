@@ -47,23 +47,15 @@ type compiledRule struct {
 	needsListingOf  subjects       // the rule fires only if one of these is listed; 0 if no listing is needed
 	listingGroups   []subjects     // for each guard that requires a listing, the subjects that it tests
 	indexKey        indexKeyChoice
-	velocity        subjects // subjects whose velocity counters the rule reads
-	windows         uint8    // bit set of the time windows of those counters
-	habits          bool     // the rule reads a subject's usual amounts
-	bySubject       subjectNeeds
-	today           bool // the rule reads a subject's payments since midnight
-	parties         bool // the rule reads a number of counterparties
 
 	isLong    bool     // the rule exceeds the hub's limits; see longlists.go
 	listNames []string // the named lists that the rule reads
 
-	products        bool // the rule reads the products of the payee's acquirer
-	stolenCardSigns bool // the rule reads signs that the payer's card is stolen
+	products bool // the rule reads the products of the payee's acquirer
 
 	wordFieldsRead wordSet // the enumerated fields that the rule reads, such as the channel
 	words          [len(wordFields)]*fieldUsage
-	allGuards      []guard // all guards, including those that the index evaluates
-	histories      []History
+	allGuards      []guard    // all guards, including those that the index evaluates
 	counters       []*Counter // the declared counters that the rule reads
 }
 
@@ -104,8 +96,8 @@ func compileSet(set *Set, source []byte) (*Program, error) {
 	if err := set.reader.problems.asError(); err != nil {
 		return nil, err
 	}
-	set.reader, set.facts = nil, nil        // the text is not needed any more
-	p.neededFacts.addCounters(set.Counters) // one that no rule reads yet collects its history
+	set.reader, set.facts = nil, nil                          // the text is not needed any more
+	p.neededFacts.Merge(&NeededFacts{Counters: set.Counters}) // one that no rule reads yet collects its history
 	p.finish(environment)
 	return p, nil
 }
@@ -125,12 +117,7 @@ func (p *Program) buildIndexes() {
 	p.chooseKeys()
 	p.listNames = listNamesOf(p.rules)
 	for _, r := range p.rules {
-		p.neededFacts.add(r.velocity, r.windows)
-		p.neededFacts.addCounters(r.counters)
-		p.neededFacts.bySubject.merge(&r.bySubject)
-		p.neededFacts.Today = p.neededFacts.Today || r.today
-		p.neededFacts.Parties = p.neededFacts.Parties || r.parties
-		p.neededFacts.Products, p.neededFacts.Habits, p.neededFacts.StolenCardSigns = p.neededFacts.Products || r.products, p.neededFacts.Habits || r.habits, p.neededFacts.StolenCardSigns || r.stolenCardSigns
+		p.neededFacts.Merge(&NeededFacts{Counters: r.counters, Products: r.products})
 	}
 	gates := p.extractGates()
 	for phase := risk.PhasePre; phase < risk.Phases; phase++ {
@@ -326,23 +313,15 @@ func (c *compiler) prepare(r *Rule, checked *cel.Ast) *compiledRule {
 // addNeededFacts records what a node has to count or look up for one expression of the rule.
 func (r *compiledRule) addNeededFacts(closures *closureCompiler) {
 	r.listNames = append(r.listNames, closures.listsRead()...)
-	velocity, windows := closures.countersRead()
-	r.velocity |= velocity
-	r.windows |= windows
-	closures.eachFact(r.bySubject.addFact)
 	closures.eachFact(func(f *fact) {
-		if f.isPaymentCounter || f.counter != nil {
-			r.histories = append(r.histories, f.history())
+		if f.isPaymentCounter {
+			r.counters = unionOfCounters(r.counters, []*Counter{f.builtInCounter(closures.table.utcOffset)})
 		}
 		if f.counter != nil {
 			r.counters = unionOfCounters(r.counters, []*Counter{f.counter})
 		}
 	})
 	r.products = r.products || closures.readsFact(func(f *fact) bool { return f.isAboutProducts })
-	r.habits = r.habits || closures.readsFact(func(f *fact) bool { return f.isPaymentCounter && f.windows == 0 && !f.isAboutToday })
-	r.today = r.today || closures.readsFact(func(f *fact) bool { return f.isAboutToday })
-	r.parties = r.parties || closures.readsFact(func(f *fact) bool { return f.isPaymentCounter && strings.Contains(f.name, ".parties_") })
-	r.stolenCardSigns = r.stolenCardSigns || closures.readsFact(func(f *fact) bool { return f.isAboutStolenCard })
 }
 
 // errorAt reports a problem at a character offset in the rule's expression.

@@ -26,7 +26,7 @@ const (
 	counterExample    = "{by: payer, window: 24h}"
 )
 
-// Counter is a counter that a rule set declares. It never changes once its set is compiled.
+// Counter is a counter that a rule set declares, or that a built-in fact reads. It never changes once its set is compiled.
 type Counter struct {
 	Name string // as in the set; in an own set with [OwnPrefix] before it
 	// ID is a 48-bit hash of the definition, without the name. It is part of saved counters and stored decisions.
@@ -41,6 +41,9 @@ type Counter struct {
 	// Condition has one rule, which fires for the payments that count. It is nil if all do.
 	Condition *Program
 	OwnFacts  []string // the names of the own facts that Where reads
+
+	IsBuiltIn   bool
+	WindowIndex int // of a built-in counter with a sliding window, in [WindowNames]
 
 	where *yaml.Node
 }
@@ -79,10 +82,25 @@ const (
 	Passed               // those with advice up to observe, or an approval
 	Stopped              // those with stricter advice
 	Paid                 // those that were approved, or else neither refused nor declined
+
+	// Only built-in counters have the following.
+
+	Usual      // those whose amounts make up a habit
+	Suspicious // those that suggest a stolen card
+	Declined
+	Fraudulent
+	Refunded // not the payments, but their refunds
 )
+
+// IsAboutHabit reports whether a counter keeps no single payments, so that it can be no limit.
+func (o Only) IsAboutHabit() bool { return o == Usual || o == Suspicious }
+
+// IsSetback reports whether a counter counts what goes wrong with payments after their checks.
+func (o Only) IsSetback() bool { return o >= Declined }
 
 var onlyNames = []string{"attempts", "passed", "stopped", "paid"}
 
+// String is only for a declared counter.
 func (o Only) String() string { return onlyNames[o] }
 
 // Window is the time that a counter covers.

@@ -2,8 +2,6 @@ package rules
 
 import (
 	"cmp"
-	"crypto/sha256"
-	"encoding/binary"
 	"fmt"
 	"slices"
 	"strings"
@@ -163,8 +161,7 @@ func (c *compiler) compileCounter(counter *Counter, set *Set) {
 	if readsClock {
 		identity += fmt.Sprint(" ", set.UTCOffset.Minutes())
 	}
-	hash := sha256.Sum256([]byte(identity))
-	counter.ID, counter.where = max(1, binary.BigEndian.Uint64(hash[:])>>16), nil
+	counter.ID, counter.where = counterID(identity), nil
 }
 
 // compileWhere returns nil if the counter has no valid condition.

@@ -21,7 +21,7 @@ func (m *Merged) addCounters(target *Program, addition *Set, added *yaml.Node) e
 			case old.ID == findCounter(addition.Counters, name).ID:
 				continue
 			default:
-				for _, r := range target.RulesReading(func(h History) bool { return h.Counter == old }) {
+				for _, r := range target.RulesReading(func(read *Counter) bool { return read == old }) {
 					if !slices.Contains(ruleIDs(addition.Rules), r.ID) {
 						return false, problem.Errorf("%s%s is defined differently in the existing set, where rule %q reads it; give your counter another name", CounterPrefix, name, r.ID)
 					}

@@ -159,7 +159,9 @@ func (p *Program) StopsLike(other *Program, id string) bool {
 			}
 		}
 		for _, c := range r.counters {
-			parts = append(parts, fmt.Sprint(c.ShortName(), c.ID))
+			if !c.IsBuiltIn {
+				parts = append(parts, fmt.Sprint(c.ShortName(), c.ID))
+			}
 		}
 		return append(parts, r.When, r.Limit, fmt.Sprint(r.Phases, r.Advice, r.Mode))
 	}

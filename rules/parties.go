@@ -19,7 +19,7 @@ type Grounds struct {
 }
 
 func (r *compiledRule) grounds(listed subjects) Grounds {
-	g := Grounds{velocity: r.velocity}
+	var g Grounds
 	for _, c := range r.counters {
 		g.velocity |= c.subjectsRead()
 	}

@@ -2,7 +2,6 @@ package rules
 
 import (
 	"github.com/risknet/risknet/internal/i18n"
-	"github.com/risknet/risknet/risk"
 )
 
 // Setback is something that goes wrong with a payment after its check.
@@ -13,7 +12,6 @@ const (
 	Decline Setback = iota + 1 // a check was reported as declined
 	Fraud                      // a payment was reported as charged_back or confirmed_fraud
 	Refund                     // the merchant has paid an amount back
-	setbackLimit
 )
 
 // Setbacks holds the counts of a subject's setbacks in each window.
@@ -74,47 +72,7 @@ func (s *Setbacks) field(name string) *int64 {
 	return nil
 }
 
-// subjectNeeds says for which subjects rules read the facts that cost something for each subject.
-type subjectNeeds struct {
-	today    subjects
-	setbacks [setbackLimit]subjects // the first element has those with any setback
-}
-
-func (n *subjectNeeds) addFact(f *fact) {
-	if f.isAboutToday {
-		n.today |= f.subjectSet
-	}
-	if f.setback != 0 {
-		n.setbacks[0] |= f.subjectSet
-		n.setbacks[f.setback] |= f.subjectSet
-	}
-}
-
-func (n *subjectNeeds) merge(other *subjectNeeds) {
-	n.today |= other.today
-	for i, set := range other.setbacks {
-		n.setbacks[i] |= set
-	}
-}
-
-func (n *subjectNeeds) includesSetbacks(other *subjectNeeds) bool {
-	for i, set := range other.setbacks {
-		if set&^n.setbacks[i] != 0 {
-			return false
-		}
-	}
-	return true
-}
-
-// ReadsSetbacks reports whether a rule reads any setback of any subject.
-func (w *NeededFacts) ReadsSetbacks() bool { return w.bySubject.setbacks[0] != 0 }
-
-// ReadsSetback reports whether a rule reads a setback of this role, or of this kind.
-func (w *NeededFacts) ReadsSetback(s Setback, role risk.Role, kind risk.Kind) bool {
-	return w.bySubject.setbacks[s]&(roleBit(role)|kindBit(kind)) != 0
-}
-
-// ReadsToday reports whether a rule reads the payments since midnight of this role, or of this kind.
-func (w *NeededFacts) ReadsToday(role risk.Role, kind risk.Kind) bool {
-	return w.bySubject.today&(roleBit(role)|kindBit(kind)) != 0
+// Only returns what the counter of a setback counts. Zero stands for all attempts.
+func (s Setback) Only() Only {
+	return [...]Only{0: Attempts, Decline: Declined, Fraud: Fraudulent, Refund: Refunded}[s]
 }

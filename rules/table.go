@@ -49,7 +49,8 @@ type factCatalog struct {
 	constants map[string]int64 // besides the advice
 
 	declaredIndex map[string]int // positions in Set.Facts, by name
-	isOwn         bool           // the facts are those of an own set
+	utcOffset     time.Duration
+	isOwn         bool // the facts are those of an own set
 }
 
 // FactDoc is the documentation of a fact, for authors of rules.
@@ -75,7 +76,7 @@ func FactDocs() []FactDoc {
 
 // newTable returns the facts for rule sets with this offset from UTC.
 func newTable(offset time.Duration) *factCatalog {
-	t := &factCatalog{byName: map[string]*fact{}}
+	t := &factCatalog{byName: map[string]*fact{}, utcOffset: offset}
 	t.addPayment(offset)
 	t.addSubjectFacts("any", i18n.Textf("{fact}any subject"), subjectAny, func(f *Facts) *SubjectFacts { return &f.Any })
 	for r := risk.Role(1); r < risk.Roles; r++ {

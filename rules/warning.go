@@ -138,7 +138,7 @@ func (v *review) isImpossible(r *reviewedRule) bool {
 // reportVelocity warns if a rule reads payment counters but runs in neither of the phases "pre" and
 // "in". A node counts payments only in those phases.
 func (v *review) reportVelocity(r *reviewedRule) {
-	if len(r.histories) == 0 || r.In(risk.PhasePre) || r.In(risk.PhaseIn) {
+	if len(r.counters) == 0 || r.In(risk.PhasePre) || r.In(risk.PhaseIn) {
 		return
 	}
 	i := slices.IndexFunc(r.reads, func(f *fact) bool { return f.isPaymentCounter || f.counter != nil })

@@ -29,6 +29,7 @@ type CopyLogsRequest struct {
 	Node string `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
 	// By the log's name, such as allowed.
 	Logs          map[string]*LogRequest `protobuf:"bytes,2,rep,name=logs,proto3" json:"logs,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	Counts        *FollowCountsRequest   `protobuf:"bytes,3,opt,name=counts,proto3" json:"counts,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -77,14 +78,23 @@ func (x *CopyLogsRequest) GetLogs() map[string]*LogRequest {
 	return nil
 }
 
+func (x *CopyLogsRequest) GetCounts() *FollowCountsRequest {
+	if x != nil {
+		return x.Counts
+	}
+	return nil
+}
+
 type CopyLogsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Lacks the logs that the called node does not keep.
 	Logs map[string]*LogResponse `protobuf:"bytes,1,rep,name=logs,proto3" json:"logs,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// When this process first had all records of the calling node, in Unix milliseconds. Zero if it has not.
 	FollowedSinceMs int64 `protobuf:"varint,2,opt,name=followed_since_ms,json=followedSinceMs,proto3" json:"followed_since_ms,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// The records of the count log that FollowCounts has not brought yet, so that they precede their decisions.
+	Counts        []*FollowCountsResponse `protobuf:"bytes,3,rep,name=counts,proto3" json:"counts,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *CopyLogsResponse) Reset() {
@@ -129,6 +139,13 @@ func (x *CopyLogsResponse) GetFollowedSinceMs() int64 {
 		return x.FollowedSinceMs
 	}
 	return 0
+}
+
+func (x *CopyLogsResponse) GetCounts() []*FollowCountsResponse {
+	if x != nil {
+		return x.Counts
+	}
+	return nil
 }
 
 type LogRequest struct {
@@ -498,156 +515,6 @@ func (x *LostPeriod) GetToMs() int64 {
 	return 0
 }
 
-type ListCountersRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *ListCountersRequest) Reset() {
-	*x = ListCountersRequest{}
-	mi := &file_risknet_v1_siblings_proto_msgTypes[7]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *ListCountersRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*ListCountersRequest) ProtoMessage() {}
-
-func (x *ListCountersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_siblings_proto_msgTypes[7]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use ListCountersRequest.ProtoReflect.Descriptor instead.
-func (*ListCountersRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_siblings_proto_rawDescGZIP(), []int{7}
-}
-
-type ListCountersResponse struct {
-	state    protoimpl.MessageState `protogen:"open.v1"`
-	Counters []*SiblingCounter      `protobuf:"bytes,1,rep,name=counters,proto3" json:"counters,omitempty"`
-	// The built-in counters, such as payee or payee.declined.
-	Series        []string `protobuf:"bytes,2,rep,name=series,proto3" json:"series,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *ListCountersResponse) Reset() {
-	*x = ListCountersResponse{}
-	mi := &file_risknet_v1_siblings_proto_msgTypes[8]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *ListCountersResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*ListCountersResponse) ProtoMessage() {}
-
-func (x *ListCountersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_siblings_proto_msgTypes[8]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use ListCountersResponse.ProtoReflect.Descriptor instead.
-func (*ListCountersResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_siblings_proto_rawDescGZIP(), []int{8}
-}
-
-func (x *ListCountersResponse) GetCounters() []*SiblingCounter {
-	if x != nil {
-		return x.Counters
-	}
-	return nil
-}
-
-func (x *ListCountersResponse) GetSeries() []string {
-	if x != nil {
-		return x.Series
-	}
-	return nil
-}
-
-type SiblingCounter struct {
-	state protoimpl.MessageState `protogen:"open.v1"`
-	Id    uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
-	// Since when the node counts its checks, in Unix milliseconds.
-	CountingSinceMs int64 `protobuf:"varint,2,opt,name=counting_since_ms,json=countingSinceMs,proto3" json:"counting_since_ms,omitempty"`
-	Filled          bool  `protobuf:"varint,3,opt,name=filled,proto3" json:"filled,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
-}
-
-func (x *SiblingCounter) Reset() {
-	*x = SiblingCounter{}
-	mi := &file_risknet_v1_siblings_proto_msgTypes[9]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *SiblingCounter) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*SiblingCounter) ProtoMessage() {}
-
-func (x *SiblingCounter) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_siblings_proto_msgTypes[9]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use SiblingCounter.ProtoReflect.Descriptor instead.
-func (*SiblingCounter) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_siblings_proto_rawDescGZIP(), []int{9}
-}
-
-func (x *SiblingCounter) GetId() uint64 {
-	if x != nil {
-		return x.Id
-	}
-	return 0
-}
-
-func (x *SiblingCounter) GetCountingSinceMs() int64 {
-	if x != nil {
-		return x.CountingSinceMs
-	}
-	return 0
-}
-
-func (x *SiblingCounter) GetFilled() bool {
-	if x != nil {
-		return x.Filled
-	}
-	return false
-}
-
 type CopyCounterRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -657,7 +524,7 @@ type CopyCounterRequest struct {
 
 func (x *CopyCounterRequest) Reset() {
 	*x = CopyCounterRequest{}
-	mi := &file_risknet_v1_siblings_proto_msgTypes[10]
+	mi := &file_risknet_v1_siblings_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -669,7 +536,7 @@ func (x *CopyCounterRequest) String() string {
 func (*CopyCounterRequest) ProtoMessage() {}
 
 func (x *CopyCounterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_siblings_proto_msgTypes[10]
+	mi := &file_risknet_v1_siblings_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -682,7 +549,7 @@ func (x *CopyCounterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopyCounterRequest.ProtoReflect.Descriptor instead.
 func (*CopyCounterRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_siblings_proto_rawDescGZIP(), []int{10}
+	return file_risknet_v1_siblings_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *CopyCounterRequest) GetId() uint64 {
@@ -702,7 +569,7 @@ type CopyCounterResponse struct {
 
 func (x *CopyCounterResponse) Reset() {
 	*x = CopyCounterResponse{}
-	mi := &file_risknet_v1_siblings_proto_msgTypes[11]
+	mi := &file_risknet_v1_siblings_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -714,7 +581,7 @@ func (x *CopyCounterResponse) String() string {
 func (*CopyCounterResponse) ProtoMessage() {}
 
 func (x *CopyCounterResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_siblings_proto_msgTypes[11]
+	mi := &file_risknet_v1_siblings_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -727,7 +594,7 @@ func (x *CopyCounterResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopyCounterResponse.ProtoReflect.Descriptor instead.
 func (*CopyCounterResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_siblings_proto_rawDescGZIP(), []int{11}
+	return file_risknet_v1_siblings_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *CopyCounterResponse) GetData() []byte {
@@ -745,7 +612,7 @@ type AwaitCopyRequest struct {
 
 func (x *AwaitCopyRequest) Reset() {
 	*x = AwaitCopyRequest{}
-	mi := &file_risknet_v1_siblings_proto_msgTypes[12]
+	mi := &file_risknet_v1_siblings_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -757,7 +624,7 @@ func (x *AwaitCopyRequest) String() string {
 func (*AwaitCopyRequest) ProtoMessage() {}
 
 func (x *AwaitCopyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_siblings_proto_msgTypes[12]
+	mi := &file_risknet_v1_siblings_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -770,7 +637,7 @@ func (x *AwaitCopyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitCopyRequest.ProtoReflect.Descriptor instead.
 func (*AwaitCopyRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_siblings_proto_rawDescGZIP(), []int{12}
+	return file_risknet_v1_siblings_proto_rawDescGZIP(), []int{9}
 }
 
 type AwaitCopyResponse struct {
@@ -783,7 +650,7 @@ type AwaitCopyResponse struct {
 
 func (x *AwaitCopyResponse) Reset() {
 	*x = AwaitCopyResponse{}
-	mi := &file_risknet_v1_siblings_proto_msgTypes[13]
+	mi := &file_risknet_v1_siblings_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -795,7 +662,7 @@ func (x *AwaitCopyResponse) String() string {
 func (*AwaitCopyResponse) ProtoMessage() {}
 
 func (x *AwaitCopyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_siblings_proto_msgTypes[13]
+	mi := &file_risknet_v1_siblings_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -808,7 +675,7 @@ func (x *AwaitCopyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitCopyResponse.ProtoReflect.Descriptor instead.
 func (*AwaitCopyResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_siblings_proto_rawDescGZIP(), []int{13}
+	return file_risknet_v1_siblings_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *AwaitCopyResponse) GetUnconfirmed() bool {
@@ -828,7 +695,7 @@ type CopyNowRequest struct {
 
 func (x *CopyNowRequest) Reset() {
 	*x = CopyNowRequest{}
-	mi := &file_risknet_v1_siblings_proto_msgTypes[14]
+	mi := &file_risknet_v1_siblings_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -840,7 +707,7 @@ func (x *CopyNowRequest) String() string {
 func (*CopyNowRequest) ProtoMessage() {}
 
 func (x *CopyNowRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_siblings_proto_msgTypes[14]
+	mi := &file_risknet_v1_siblings_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -853,7 +720,7 @@ func (x *CopyNowRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopyNowRequest.ProtoReflect.Descriptor instead.
 func (*CopyNowRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_siblings_proto_rawDescGZIP(), []int{14}
+	return file_risknet_v1_siblings_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *CopyNowRequest) GetNode() string {
@@ -871,7 +738,7 @@ type CopyNowResponse struct {
 
 func (x *CopyNowResponse) Reset() {
 	*x = CopyNowResponse{}
-	mi := &file_risknet_v1_siblings_proto_msgTypes[15]
+	mi := &file_risknet_v1_siblings_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -883,7 +750,7 @@ func (x *CopyNowResponse) String() string {
 func (*CopyNowResponse) ProtoMessage() {}
 
 func (x *CopyNowResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_siblings_proto_msgTypes[15]
+	mi := &file_risknet_v1_siblings_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -896,35 +763,32 @@ func (x *CopyNowResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopyNowResponse.ProtoReflect.Descriptor instead.
 func (*CopyNowResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_siblings_proto_rawDescGZIP(), []int{15}
+	return file_risknet_v1_siblings_proto_rawDescGZIP(), []int{12}
 }
 
-type FollowPaymentsRequest struct {
+type FollowCountsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// From the last response that the caller has applied outside a copy. Zero if there was none.
-	Feed     uint64 `protobuf:"fixed64,1,opt,name=feed,proto3" json:"feed,omitempty"`
-	Position uint64 `protobuf:"varint,2,opt,name=position,proto3" json:"position,omitempty"`
-	// Always true. Without it, a node of v0.10.0 leaves the bounds of evicted payments out of a copy.
-	AcceptsBounds bool `protobuf:"varint,3,opt,name=accepts_bounds,json=acceptsBounds,proto3" json:"accepts_bounds,omitempty"`
+	// The offset at which the caller's log ends, by run.
+	Ends          map[uint64]int64 `protobuf:"bytes,1,rep,name=ends,proto3" json:"ends,omitempty" protobuf_key:"fixed64,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *FollowPaymentsRequest) Reset() {
-	*x = FollowPaymentsRequest{}
-	mi := &file_risknet_v1_siblings_proto_msgTypes[16]
+func (x *FollowCountsRequest) Reset() {
+	*x = FollowCountsRequest{}
+	mi := &file_risknet_v1_siblings_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *FollowPaymentsRequest) String() string {
+func (x *FollowCountsRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*FollowPaymentsRequest) ProtoMessage() {}
+func (*FollowCountsRequest) ProtoMessage() {}
 
-func (x *FollowPaymentsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_siblings_proto_msgTypes[16]
+func (x *FollowCountsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_risknet_v1_siblings_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -935,67 +799,52 @@ func (x *FollowPaymentsRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use FollowPaymentsRequest.ProtoReflect.Descriptor instead.
-func (*FollowPaymentsRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_siblings_proto_rawDescGZIP(), []int{16}
+// Deprecated: Use FollowCountsRequest.ProtoReflect.Descriptor instead.
+func (*FollowCountsRequest) Descriptor() ([]byte, []int) {
+	return file_risknet_v1_siblings_proto_rawDescGZIP(), []int{13}
 }
 
-func (x *FollowPaymentsRequest) GetFeed() uint64 {
+func (x *FollowCountsRequest) GetEnds() map[uint64]int64 {
 	if x != nil {
-		return x.Feed
+		return x.Ends
 	}
-	return 0
+	return nil
 }
 
-func (x *FollowPaymentsRequest) GetPosition() uint64 {
-	if x != nil {
-		return x.Position
-	}
-	return 0
-}
-
-func (x *FollowPaymentsRequest) GetAcceptsBounds() bool {
-	if x != nil {
-		return x.AcceptsBounds
-	}
-	return false
-}
-
-type FollowPaymentsResponse struct {
+type FollowCountsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Identifies the run of the called node's process.
-	Feed uint64 `protobuf:"fixed64,1,opt,name=feed,proto3" json:"feed,omitempty"`
-	// The number of the first payment that was not sent yet.
-	Position uint64 `protobuf:"varint,2,opt,name=position,proto3" json:"position,omitempty"`
-	// Payments, in the format of package check. The caller applies them before the portion.
-	Payments []byte `protobuf:"bytes,3,opt,name=payments,proto3" json:"payments,omitempty"`
-	// A part of the copy, in the format of the saved counters.
-	Portion []byte `protobuf:"bytes,4,opt,name=portion,proto3" json:"portion,omitempty"`
-	// More parts of the copy follow.
-	Copying bool `protobuf:"varint,5,opt,name=copying,proto3" json:"copying,omitempty"`
-	// The time of the called node, in Unix milliseconds.
-	AtMs int64 `protobuf:"varint,6,opt,name=at_ms,json=atMs,proto3" json:"at_ms,omitempty"`
-	// The called node started without counters, and still lacks those of another sibling.
-	Incomplete    bool `protobuf:"varint,7,opt,name=incomplete,proto3" json:"incomplete,omitempty"`
+	// Records, in the format of package countlog. If they begin after the caller's end, the earlier ones are gone.
+	Run    uint64 `protobuf:"fixed64,1,opt,name=run,proto3" json:"run,omitempty"`
+	Offset int64  `protobuf:"varint,2,opt,name=offset,proto3" json:"offset,omitempty"`
+	Frames []byte `protobuf:"bytes,3,opt,name=frames,proto3" json:"frames,omitempty"`
+	// The called node has sent all that it had a moment ago. Only then are the following fields set.
+	Current bool `protobuf:"varint,4,opt,name=current,proto3" json:"current,omitempty"`
+	// The counters that it can copy, by id. Each has the payments that v0.10.0 and earlier releases have checked up to
+	// this time, in Unix milliseconds.
+	Counters map[uint64]int64 `protobuf:"bytes,5,rep,name=counters,proto3" json:"counters,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	// The same time for the node itself. The log has none of those payments.
+	UnloggedUntilMs int64 `protobuf:"varint,6,opt,name=unlogged_until_ms,json=unloggedUntilMs,proto3" json:"unlogged_until_ms,omitempty"`
+	// The called node is still loading its counters, so it will be able to copy more of them.
+	Loading       bool `protobuf:"varint,7,opt,name=loading,proto3" json:"loading,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *FollowPaymentsResponse) Reset() {
-	*x = FollowPaymentsResponse{}
-	mi := &file_risknet_v1_siblings_proto_msgTypes[17]
+func (x *FollowCountsResponse) Reset() {
+	*x = FollowCountsResponse{}
+	mi := &file_risknet_v1_siblings_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *FollowPaymentsResponse) String() string {
+func (x *FollowCountsResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*FollowPaymentsResponse) ProtoMessage() {}
+func (*FollowCountsResponse) ProtoMessage() {}
 
-func (x *FollowPaymentsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_siblings_proto_msgTypes[17]
+func (x *FollowCountsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_risknet_v1_siblings_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1006,56 +855,56 @@ func (x *FollowPaymentsResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use FollowPaymentsResponse.ProtoReflect.Descriptor instead.
-func (*FollowPaymentsResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_siblings_proto_rawDescGZIP(), []int{17}
+// Deprecated: Use FollowCountsResponse.ProtoReflect.Descriptor instead.
+func (*FollowCountsResponse) Descriptor() ([]byte, []int) {
+	return file_risknet_v1_siblings_proto_rawDescGZIP(), []int{14}
 }
 
-func (x *FollowPaymentsResponse) GetFeed() uint64 {
+func (x *FollowCountsResponse) GetRun() uint64 {
 	if x != nil {
-		return x.Feed
+		return x.Run
 	}
 	return 0
 }
 
-func (x *FollowPaymentsResponse) GetPosition() uint64 {
+func (x *FollowCountsResponse) GetOffset() int64 {
 	if x != nil {
-		return x.Position
+		return x.Offset
 	}
 	return 0
 }
 
-func (x *FollowPaymentsResponse) GetPayments() []byte {
+func (x *FollowCountsResponse) GetFrames() []byte {
 	if x != nil {
-		return x.Payments
+		return x.Frames
 	}
 	return nil
 }
 
-func (x *FollowPaymentsResponse) GetPortion() []byte {
+func (x *FollowCountsResponse) GetCurrent() bool {
 	if x != nil {
-		return x.Portion
-	}
-	return nil
-}
-
-func (x *FollowPaymentsResponse) GetCopying() bool {
-	if x != nil {
-		return x.Copying
+		return x.Current
 	}
 	return false
 }
 
-func (x *FollowPaymentsResponse) GetAtMs() int64 {
+func (x *FollowCountsResponse) GetCounters() map[uint64]int64 {
 	if x != nil {
-		return x.AtMs
+		return x.Counters
+	}
+	return nil
+}
+
+func (x *FollowCountsResponse) GetUnloggedUntilMs() int64 {
+	if x != nil {
+		return x.UnloggedUntilMs
 	}
 	return 0
 }
 
-func (x *FollowPaymentsResponse) GetIncomplete() bool {
+func (x *FollowCountsResponse) GetLoading() bool {
 	if x != nil {
-		return x.Incomplete
+		return x.Loading
 	}
 	return false
 }
@@ -1065,16 +914,18 @@ var File_risknet_v1_siblings_proto protoreflect.FileDescriptor
 const file_risknet_v1_siblings_proto_rawDesc = "" +
 	"\n" +
 	"\x19risknet/v1/siblings.proto\x12\n" +
-	"risknet.v1\"\xb1\x01\n" +
+	"risknet.v1\"\xea\x01\n" +
 	"\x0fCopyLogsRequest\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x129\n" +
-	"\x04logs\x18\x02 \x03(\v2%.risknet.v1.CopyLogsRequest.LogsEntryR\x04logs\x1aO\n" +
+	"\x04logs\x18\x02 \x03(\v2%.risknet.v1.CopyLogsRequest.LogsEntryR\x04logs\x127\n" +
+	"\x06counts\x18\x03 \x01(\v2\x1f.risknet.v1.FollowCountsRequestR\x06counts\x1aO\n" +
 	"\tLogsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12,\n" +
-	"\x05value\x18\x02 \x01(\v2\x16.risknet.v1.LogRequestR\x05value:\x028\x01\"\xcc\x01\n" +
+	"\x05value\x18\x02 \x01(\v2\x16.risknet.v1.LogRequestR\x05value:\x028\x01\"\x86\x02\n" +
 	"\x10CopyLogsResponse\x12:\n" +
 	"\x04logs\x18\x01 \x03(\v2&.risknet.v1.CopyLogsResponse.LogsEntryR\x04logs\x12*\n" +
-	"\x11followed_since_ms\x18\x02 \x01(\x03R\x0ffollowedSinceMs\x1aP\n" +
+	"\x11followed_since_ms\x18\x02 \x01(\x03R\x0ffollowedSinceMs\x128\n" +
+	"\x06counts\x18\x03 \x03(\v2 .risknet.v1.FollowCountsResponseR\x06counts\x1aP\n" +
 	"\tLogsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12-\n" +
 	"\x05value\x18\x02 \x01(\v2\x17.risknet.v1.LogResponseR\x05value:\x028\x01\"i\n" +
@@ -1107,15 +958,7 @@ const file_risknet_v1_siblings_proto_rawDesc = "" +
 	"\n" +
 	"LostPeriod\x12\x17\n" +
 	"\afrom_ms\x18\x01 \x01(\x03R\x06fromMs\x12\x13\n" +
-	"\x05to_ms\x18\x02 \x01(\x03R\x04toMs\"\x15\n" +
-	"\x13ListCountersRequest\"f\n" +
-	"\x14ListCountersResponse\x126\n" +
-	"\bcounters\x18\x01 \x03(\v2\x1a.risknet.v1.SiblingCounterR\bcounters\x12\x16\n" +
-	"\x06series\x18\x02 \x03(\tR\x06series\"d\n" +
-	"\x0eSiblingCounter\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\x04R\x02id\x12*\n" +
-	"\x11counting_since_ms\x18\x02 \x01(\x03R\x0fcountingSinceMs\x12\x16\n" +
-	"\x06filled\x18\x03 \x01(\bR\x06filled\"$\n" +
+	"\x05to_ms\x18\x02 \x01(\x03R\x04toMs\"$\n" +
 	"\x12CopyCounterRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\")\n" +
 	"\x13CopyCounterResponse\x12\x12\n" +
@@ -1125,26 +968,27 @@ const file_risknet_v1_siblings_proto_rawDesc = "" +
 	"\vunconfirmed\x18\x01 \x01(\bR\vunconfirmed\"$\n" +
 	"\x0eCopyNowRequest\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\"\x11\n" +
-	"\x0fCopyNowResponse\"n\n" +
-	"\x15FollowPaymentsRequest\x12\x12\n" +
-	"\x04feed\x18\x01 \x01(\x06R\x04feed\x12\x1a\n" +
-	"\bposition\x18\x02 \x01(\x04R\bposition\x12%\n" +
-	"\x0eaccepts_bounds\x18\x03 \x01(\bR\racceptsBounds\"\xcd\x01\n" +
-	"\x16FollowPaymentsResponse\x12\x12\n" +
-	"\x04feed\x18\x01 \x01(\x06R\x04feed\x12\x1a\n" +
-	"\bposition\x18\x02 \x01(\x04R\bposition\x12\x1a\n" +
-	"\bpayments\x18\x03 \x01(\fR\bpayments\x12\x18\n" +
-	"\aportion\x18\x04 \x01(\fR\aportion\x12\x18\n" +
-	"\acopying\x18\x05 \x01(\bR\acopying\x12\x13\n" +
-	"\x05at_ms\x18\x06 \x01(\x03R\x04atMs\x12\x1e\n" +
-	"\n" +
-	"incomplete\x18\a \x01(\bR\n" +
-	"incomplete2\xdf\x03\n" +
+	"\x0fCopyNowResponse\"\x8d\x01\n" +
+	"\x13FollowCountsRequest\x12=\n" +
+	"\x04ends\x18\x01 \x03(\v2).risknet.v1.FollowCountsRequest.EndsEntryR\x04ends\x1a7\n" +
+	"\tEndsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\x06R\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"\xc1\x02\n" +
+	"\x14FollowCountsResponse\x12\x10\n" +
+	"\x03run\x18\x01 \x01(\x06R\x03run\x12\x16\n" +
+	"\x06offset\x18\x02 \x01(\x03R\x06offset\x12\x16\n" +
+	"\x06frames\x18\x03 \x01(\fR\x06frames\x12\x18\n" +
+	"\acurrent\x18\x04 \x01(\bR\acurrent\x12J\n" +
+	"\bcounters\x18\x05 \x03(\v2..risknet.v1.FollowCountsResponse.CountersEntryR\bcounters\x12*\n" +
+	"\x11unlogged_until_ms\x18\x06 \x01(\x03R\x0funloggedUntilMs\x12\x18\n" +
+	"\aloading\x18\a \x01(\bR\aloading\x1a;\n" +
+	"\rCountersEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\x04R\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x012\x86\x03\n" +
 	"\bSiblings\x12H\n" +
 	"\tAwaitCopy\x12\x1c.risknet.v1.AwaitCopyRequest\x1a\x1d.risknet.v1.AwaitCopyResponse\x12B\n" +
-	"\aCopyNow\x12\x1a.risknet.v1.CopyNowRequest\x1a\x1b.risknet.v1.CopyNowResponse\x12Y\n" +
-	"\x0eFollowPayments\x12!.risknet.v1.FollowPaymentsRequest\x1a\".risknet.v1.FollowPaymentsResponse0\x01\x12Q\n" +
-	"\fListCounters\x12\x1f.risknet.v1.ListCountersRequest\x1a .risknet.v1.ListCountersResponse\x12P\n" +
+	"\aCopyNow\x12\x1a.risknet.v1.CopyNowRequest\x1a\x1b.risknet.v1.CopyNowResponse\x12S\n" +
+	"\fFollowCounts\x12\x1f.risknet.v1.FollowCountsRequest\x1a .risknet.v1.FollowCountsResponse0\x01\x12P\n" +
 	"\vCopyCounter\x12\x1e.risknet.v1.CopyCounterRequest\x1a\x1f.risknet.v1.CopyCounterResponse0\x01\x12E\n" +
 	"\bCopyLogs\x12\x1b.risknet.v1.CopyLogsRequest\x1a\x1c.risknet.v1.CopyLogsResponseB)Z'github.com/risknet/risknet/api/v1;apiv1b\x06proto3"
 
@@ -1160,56 +1004,56 @@ func file_risknet_v1_siblings_proto_rawDescGZIP() []byte {
 	return file_risknet_v1_siblings_proto_rawDescData
 }
 
-var file_risknet_v1_siblings_proto_msgTypes = make([]protoimpl.MessageInfo, 20)
+var file_risknet_v1_siblings_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
 var file_risknet_v1_siblings_proto_goTypes = []any{
-	(*CopyLogsRequest)(nil),        // 0: risknet.v1.CopyLogsRequest
-	(*CopyLogsResponse)(nil),       // 1: risknet.v1.CopyLogsResponse
-	(*LogRequest)(nil),             // 2: risknet.v1.LogRequest
-	(*LogResponse)(nil),            // 3: risknet.v1.LogResponse
-	(*LogSegment)(nil),             // 4: risknet.v1.LogSegment
-	(*SegmentPart)(nil),            // 5: risknet.v1.SegmentPart
-	(*LostPeriod)(nil),             // 6: risknet.v1.LostPeriod
-	(*ListCountersRequest)(nil),    // 7: risknet.v1.ListCountersRequest
-	(*ListCountersResponse)(nil),   // 8: risknet.v1.ListCountersResponse
-	(*SiblingCounter)(nil),         // 9: risknet.v1.SiblingCounter
-	(*CopyCounterRequest)(nil),     // 10: risknet.v1.CopyCounterRequest
-	(*CopyCounterResponse)(nil),    // 11: risknet.v1.CopyCounterResponse
-	(*AwaitCopyRequest)(nil),       // 12: risknet.v1.AwaitCopyRequest
-	(*AwaitCopyResponse)(nil),      // 13: risknet.v1.AwaitCopyResponse
-	(*CopyNowRequest)(nil),         // 14: risknet.v1.CopyNowRequest
-	(*CopyNowResponse)(nil),        // 15: risknet.v1.CopyNowResponse
-	(*FollowPaymentsRequest)(nil),  // 16: risknet.v1.FollowPaymentsRequest
-	(*FollowPaymentsResponse)(nil), // 17: risknet.v1.FollowPaymentsResponse
-	nil,                            // 18: risknet.v1.CopyLogsRequest.LogsEntry
-	nil,                            // 19: risknet.v1.CopyLogsResponse.LogsEntry
+	(*CopyLogsRequest)(nil),      // 0: risknet.v1.CopyLogsRequest
+	(*CopyLogsResponse)(nil),     // 1: risknet.v1.CopyLogsResponse
+	(*LogRequest)(nil),           // 2: risknet.v1.LogRequest
+	(*LogResponse)(nil),          // 3: risknet.v1.LogResponse
+	(*LogSegment)(nil),           // 4: risknet.v1.LogSegment
+	(*SegmentPart)(nil),          // 5: risknet.v1.SegmentPart
+	(*LostPeriod)(nil),           // 6: risknet.v1.LostPeriod
+	(*CopyCounterRequest)(nil),   // 7: risknet.v1.CopyCounterRequest
+	(*CopyCounterResponse)(nil),  // 8: risknet.v1.CopyCounterResponse
+	(*AwaitCopyRequest)(nil),     // 9: risknet.v1.AwaitCopyRequest
+	(*AwaitCopyResponse)(nil),    // 10: risknet.v1.AwaitCopyResponse
+	(*CopyNowRequest)(nil),       // 11: risknet.v1.CopyNowRequest
+	(*CopyNowResponse)(nil),      // 12: risknet.v1.CopyNowResponse
+	(*FollowCountsRequest)(nil),  // 13: risknet.v1.FollowCountsRequest
+	(*FollowCountsResponse)(nil), // 14: risknet.v1.FollowCountsResponse
+	nil,                          // 15: risknet.v1.CopyLogsRequest.LogsEntry
+	nil,                          // 16: risknet.v1.CopyLogsResponse.LogsEntry
+	nil,                          // 17: risknet.v1.FollowCountsRequest.EndsEntry
+	nil,                          // 18: risknet.v1.FollowCountsResponse.CountersEntry
 }
 var file_risknet_v1_siblings_proto_depIdxs = []int32{
-	18, // 0: risknet.v1.CopyLogsRequest.logs:type_name -> risknet.v1.CopyLogsRequest.LogsEntry
-	19, // 1: risknet.v1.CopyLogsResponse.logs:type_name -> risknet.v1.CopyLogsResponse.LogsEntry
-	5,  // 2: risknet.v1.LogRequest.wanted:type_name -> risknet.v1.SegmentPart
-	4,  // 3: risknet.v1.LogResponse.segments:type_name -> risknet.v1.LogSegment
-	5,  // 4: risknet.v1.LogResponse.parts:type_name -> risknet.v1.SegmentPart
-	6,  // 5: risknet.v1.LogResponse.lost:type_name -> risknet.v1.LostPeriod
-	9,  // 6: risknet.v1.ListCountersResponse.counters:type_name -> risknet.v1.SiblingCounter
-	2,  // 7: risknet.v1.CopyLogsRequest.LogsEntry.value:type_name -> risknet.v1.LogRequest
-	3,  // 8: risknet.v1.CopyLogsResponse.LogsEntry.value:type_name -> risknet.v1.LogResponse
-	12, // 9: risknet.v1.Siblings.AwaitCopy:input_type -> risknet.v1.AwaitCopyRequest
-	14, // 10: risknet.v1.Siblings.CopyNow:input_type -> risknet.v1.CopyNowRequest
-	16, // 11: risknet.v1.Siblings.FollowPayments:input_type -> risknet.v1.FollowPaymentsRequest
-	7,  // 12: risknet.v1.Siblings.ListCounters:input_type -> risknet.v1.ListCountersRequest
-	10, // 13: risknet.v1.Siblings.CopyCounter:input_type -> risknet.v1.CopyCounterRequest
-	0,  // 14: risknet.v1.Siblings.CopyLogs:input_type -> risknet.v1.CopyLogsRequest
-	13, // 15: risknet.v1.Siblings.AwaitCopy:output_type -> risknet.v1.AwaitCopyResponse
-	15, // 16: risknet.v1.Siblings.CopyNow:output_type -> risknet.v1.CopyNowResponse
-	17, // 17: risknet.v1.Siblings.FollowPayments:output_type -> risknet.v1.FollowPaymentsResponse
-	8,  // 18: risknet.v1.Siblings.ListCounters:output_type -> risknet.v1.ListCountersResponse
-	11, // 19: risknet.v1.Siblings.CopyCounter:output_type -> risknet.v1.CopyCounterResponse
-	1,  // 20: risknet.v1.Siblings.CopyLogs:output_type -> risknet.v1.CopyLogsResponse
-	15, // [15:21] is the sub-list for method output_type
-	9,  // [9:15] is the sub-list for method input_type
-	9,  // [9:9] is the sub-list for extension type_name
-	9,  // [9:9] is the sub-list for extension extendee
-	0,  // [0:9] is the sub-list for field type_name
+	15, // 0: risknet.v1.CopyLogsRequest.logs:type_name -> risknet.v1.CopyLogsRequest.LogsEntry
+	13, // 1: risknet.v1.CopyLogsRequest.counts:type_name -> risknet.v1.FollowCountsRequest
+	16, // 2: risknet.v1.CopyLogsResponse.logs:type_name -> risknet.v1.CopyLogsResponse.LogsEntry
+	14, // 3: risknet.v1.CopyLogsResponse.counts:type_name -> risknet.v1.FollowCountsResponse
+	5,  // 4: risknet.v1.LogRequest.wanted:type_name -> risknet.v1.SegmentPart
+	4,  // 5: risknet.v1.LogResponse.segments:type_name -> risknet.v1.LogSegment
+	5,  // 6: risknet.v1.LogResponse.parts:type_name -> risknet.v1.SegmentPart
+	6,  // 7: risknet.v1.LogResponse.lost:type_name -> risknet.v1.LostPeriod
+	17, // 8: risknet.v1.FollowCountsRequest.ends:type_name -> risknet.v1.FollowCountsRequest.EndsEntry
+	18, // 9: risknet.v1.FollowCountsResponse.counters:type_name -> risknet.v1.FollowCountsResponse.CountersEntry
+	2,  // 10: risknet.v1.CopyLogsRequest.LogsEntry.value:type_name -> risknet.v1.LogRequest
+	3,  // 11: risknet.v1.CopyLogsResponse.LogsEntry.value:type_name -> risknet.v1.LogResponse
+	9,  // 12: risknet.v1.Siblings.AwaitCopy:input_type -> risknet.v1.AwaitCopyRequest
+	11, // 13: risknet.v1.Siblings.CopyNow:input_type -> risknet.v1.CopyNowRequest
+	13, // 14: risknet.v1.Siblings.FollowCounts:input_type -> risknet.v1.FollowCountsRequest
+	7,  // 15: risknet.v1.Siblings.CopyCounter:input_type -> risknet.v1.CopyCounterRequest
+	0,  // 16: risknet.v1.Siblings.CopyLogs:input_type -> risknet.v1.CopyLogsRequest
+	10, // 17: risknet.v1.Siblings.AwaitCopy:output_type -> risknet.v1.AwaitCopyResponse
+	12, // 18: risknet.v1.Siblings.CopyNow:output_type -> risknet.v1.CopyNowResponse
+	14, // 19: risknet.v1.Siblings.FollowCounts:output_type -> risknet.v1.FollowCountsResponse
+	8,  // 20: risknet.v1.Siblings.CopyCounter:output_type -> risknet.v1.CopyCounterResponse
+	1,  // 21: risknet.v1.Siblings.CopyLogs:output_type -> risknet.v1.CopyLogsResponse
+	17, // [17:22] is the sub-list for method output_type
+	12, // [12:17] is the sub-list for method input_type
+	12, // [12:12] is the sub-list for extension type_name
+	12, // [12:12] is the sub-list for extension extendee
+	0,  // [0:12] is the sub-list for field type_name
 }
 
 func init() { file_risknet_v1_siblings_proto_init() }
@@ -1223,7 +1067,7 @@ func file_risknet_v1_siblings_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_risknet_v1_siblings_proto_rawDesc), len(file_risknet_v1_siblings_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   20,
+			NumMessages:   19,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

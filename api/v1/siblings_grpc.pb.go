@@ -21,12 +21,11 @@ import (
 const _ = grpc.SupportPackageIsVersion9
 
 const (
-	Siblings_AwaitCopy_FullMethodName      = "/risknet.v1.Siblings/AwaitCopy"
-	Siblings_CopyNow_FullMethodName        = "/risknet.v1.Siblings/CopyNow"
-	Siblings_FollowPayments_FullMethodName = "/risknet.v1.Siblings/FollowPayments"
-	Siblings_ListCounters_FullMethodName   = "/risknet.v1.Siblings/ListCounters"
-	Siblings_CopyCounter_FullMethodName    = "/risknet.v1.Siblings/CopyCounter"
-	Siblings_CopyLogs_FullMethodName       = "/risknet.v1.Siblings/CopyLogs"
+	Siblings_AwaitCopy_FullMethodName    = "/risknet.v1.Siblings/AwaitCopy"
+	Siblings_CopyNow_FullMethodName      = "/risknet.v1.Siblings/CopyNow"
+	Siblings_FollowCounts_FullMethodName = "/risknet.v1.Siblings/FollowCounts"
+	Siblings_CopyCounter_FullMethodName  = "/risknet.v1.Siblings/CopyCounter"
+	Siblings_CopyLogs_FullMethodName     = "/risknet.v1.Siblings/CopyLogs"
 )
 
 // SiblingsClient is the client API for Siblings service.
@@ -40,12 +39,9 @@ type SiblingsClient interface {
 	AwaitCopy(ctx context.Context, in *AwaitCopyRequest, opts ...grpc.CallOption) (*AwaitCopyResponse, error)
 	// CopyNow makes the called node copy the calling node's own data, and returns when that is done.
 	CopyNow(ctx context.Context, in *CopyNowRequest, opts ...grpc.CallOption) (*CopyNowResponse, error)
-	// FollowPayments sends the payments that the called node counts, for as long as the call lasts.
-	// If the caller cannot continue from its position, a copy of the counters is sent as well.
-	FollowPayments(ctx context.Context, in *FollowPaymentsRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[FollowPaymentsResponse], error)
-	// ListCounters returns the counters whose payments FollowPayments sends.
-	ListCounters(ctx context.Context, in *ListCountersRequest, opts ...grpc.CallOption) (*ListCountersResponse, error)
-	// CopyCounter sends a filled declared counter.
+	// FollowCounts sends the called node's count log from the caller's positions on, for as long as the call lasts.
+	FollowCounts(ctx context.Context, in *FollowCountsRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[FollowCountsResponse], error)
+	// CopyCounter sends the checkpoint of a filled counter.
 	CopyCounter(ctx context.Context, in *CopyCounterRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[CopyCounterResponse], error)
 	// CopyLogs lists the files of the called node's decisions, outcomes and findings, and returns parts of them.
 	CopyLogs(ctx context.Context, in *CopyLogsRequest, opts ...grpc.CallOption) (*CopyLogsResponse, error)
@@ -79,13 +75,13 @@ func (c *siblingsClient) CopyNow(ctx context.Context, in *CopyNowRequest, opts .
 	return out, nil
 }
 
-func (c *siblingsClient) FollowPayments(ctx context.Context, in *FollowPaymentsRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[FollowPaymentsResponse], error) {
+func (c *siblingsClient) FollowCounts(ctx context.Context, in *FollowCountsRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[FollowCountsResponse], error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	stream, err := c.cc.NewStream(ctx, &Siblings_ServiceDesc.Streams[0], Siblings_FollowPayments_FullMethodName, cOpts...)
+	stream, err := c.cc.NewStream(ctx, &Siblings_ServiceDesc.Streams[0], Siblings_FollowCounts_FullMethodName, cOpts...)
 	if err != nil {
 		return nil, err
 	}
-	x := &grpc.GenericClientStream[FollowPaymentsRequest, FollowPaymentsResponse]{ClientStream: stream}
+	x := &grpc.GenericClientStream[FollowCountsRequest, FollowCountsResponse]{ClientStream: stream}
 	if err := x.ClientStream.SendMsg(in); err != nil {
 		return nil, err
 	}
@@ -96,17 +92,7 @@ func (c *siblingsClient) FollowPayments(ctx context.Context, in *FollowPaymentsR
 }
 
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
-type Siblings_FollowPaymentsClient = grpc.ServerStreamingClient[FollowPaymentsResponse]
-
-func (c *siblingsClient) ListCounters(ctx context.Context, in *ListCountersRequest, opts ...grpc.CallOption) (*ListCountersResponse, error) {
-	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	out := new(ListCountersResponse)
-	err := c.cc.Invoke(ctx, Siblings_ListCounters_FullMethodName, in, out, cOpts...)
-	if err != nil {
-		return nil, err
-	}
-	return out, nil
-}
+type Siblings_FollowCountsClient = grpc.ServerStreamingClient[FollowCountsResponse]
 
 func (c *siblingsClient) CopyCounter(ctx context.Context, in *CopyCounterRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[CopyCounterResponse], error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
@@ -148,12 +134,9 @@ type SiblingsServer interface {
 	AwaitCopy(context.Context, *AwaitCopyRequest) (*AwaitCopyResponse, error)
 	// CopyNow makes the called node copy the calling node's own data, and returns when that is done.
 	CopyNow(context.Context, *CopyNowRequest) (*CopyNowResponse, error)
-	// FollowPayments sends the payments that the called node counts, for as long as the call lasts.
-	// If the caller cannot continue from its position, a copy of the counters is sent as well.
-	FollowPayments(*FollowPaymentsRequest, grpc.ServerStreamingServer[FollowPaymentsResponse]) error
-	// ListCounters returns the counters whose payments FollowPayments sends.
-	ListCounters(context.Context, *ListCountersRequest) (*ListCountersResponse, error)
-	// CopyCounter sends a filled declared counter.
+	// FollowCounts sends the called node's count log from the caller's positions on, for as long as the call lasts.
+	FollowCounts(*FollowCountsRequest, grpc.ServerStreamingServer[FollowCountsResponse]) error
+	// CopyCounter sends the checkpoint of a filled counter.
 	CopyCounter(*CopyCounterRequest, grpc.ServerStreamingServer[CopyCounterResponse]) error
 	// CopyLogs lists the files of the called node's decisions, outcomes and findings, and returns parts of them.
 	CopyLogs(context.Context, *CopyLogsRequest) (*CopyLogsResponse, error)
@@ -173,11 +156,8 @@ func (UnimplementedSiblingsServer) AwaitCopy(context.Context, *AwaitCopyRequest)
 func (UnimplementedSiblingsServer) CopyNow(context.Context, *CopyNowRequest) (*CopyNowResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method CopyNow not implemented")
 }
-func (UnimplementedSiblingsServer) FollowPayments(*FollowPaymentsRequest, grpc.ServerStreamingServer[FollowPaymentsResponse]) error {
-	return status.Error(codes.Unimplemented, "method FollowPayments not implemented")
-}
-func (UnimplementedSiblingsServer) ListCounters(context.Context, *ListCountersRequest) (*ListCountersResponse, error) {
-	return nil, status.Error(codes.Unimplemented, "method ListCounters not implemented")
+func (UnimplementedSiblingsServer) FollowCounts(*FollowCountsRequest, grpc.ServerStreamingServer[FollowCountsResponse]) error {
+	return status.Error(codes.Unimplemented, "method FollowCounts not implemented")
 }
 func (UnimplementedSiblingsServer) CopyCounter(*CopyCounterRequest, grpc.ServerStreamingServer[CopyCounterResponse]) error {
 	return status.Error(codes.Unimplemented, "method CopyCounter not implemented")
@@ -242,34 +222,16 @@ func _Siblings_CopyNow_Handler(srv interface{}, ctx context.Context, dec func(in
 	return interceptor(ctx, in, info, handler)
 }
 
-func _Siblings_FollowPayments_Handler(srv interface{}, stream grpc.ServerStream) error {
-	m := new(FollowPaymentsRequest)
+func _Siblings_FollowCounts_Handler(srv interface{}, stream grpc.ServerStream) error {
+	m := new(FollowCountsRequest)
 	if err := stream.RecvMsg(m); err != nil {
 		return err
 	}
-	return srv.(SiblingsServer).FollowPayments(m, &grpc.GenericServerStream[FollowPaymentsRequest, FollowPaymentsResponse]{ServerStream: stream})
+	return srv.(SiblingsServer).FollowCounts(m, &grpc.GenericServerStream[FollowCountsRequest, FollowCountsResponse]{ServerStream: stream})
 }
 
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
-type Siblings_FollowPaymentsServer = grpc.ServerStreamingServer[FollowPaymentsResponse]
-
-func _Siblings_ListCounters_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
-	in := new(ListCountersRequest)
-	if err := dec(in); err != nil {
-		return nil, err
-	}
-	if interceptor == nil {
-		return srv.(SiblingsServer).ListCounters(ctx, in)
-	}
-	info := &grpc.UnaryServerInfo{
-		Server:     srv,
-		FullMethod: Siblings_ListCounters_FullMethodName,
-	}
-	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
-		return srv.(SiblingsServer).ListCounters(ctx, req.(*ListCountersRequest))
-	}
-	return interceptor(ctx, in, info, handler)
-}
+type Siblings_FollowCountsServer = grpc.ServerStreamingServer[FollowCountsResponse]
 
 func _Siblings_CopyCounter_Handler(srv interface{}, stream grpc.ServerStream) error {
 	m := new(CopyCounterRequest)
@@ -316,18 +278,14 @@ var Siblings_ServiceDesc = grpc.ServiceDesc{
 			Handler:    _Siblings_CopyNow_Handler,
 		},
 		{
-			MethodName: "ListCounters",
-			Handler:    _Siblings_ListCounters_Handler,
-		},
-		{
 			MethodName: "CopyLogs",
 			Handler:    _Siblings_CopyLogs_Handler,
 		},
 	},
 	Streams: []grpc.StreamDesc{
 		{
-			StreamName:    "FollowPayments",
-			Handler:       _Siblings_FollowPayments_Handler,
+			StreamName:    "FollowCounts",
+			Handler:       _Siblings_FollowCounts_Handler,
 			ServerStreams: true,
 		},
 		{

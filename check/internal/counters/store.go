@@ -1,449 +1,315 @@
 package counters
 
 import (
-	"math/bits"
+	"math"
+	"slices"
 	"sync"
 	"sync/atomic"
 
+	"github.com/risknet/risknet/check/countlog"
+	"github.com/risknet/risknet/check/internal/checkpoint"
+	"github.com/risknet/risknet/check/internal/lists"
 	"github.com/risknet/risknet/internal/sys/hugepages"
 	"github.com/risknet/risknet/rules"
 )
 
-// Store holds the counters of one node. It is safe for concurrent use. The same calls in the same
-// order give the same facts on every machine, so replays are reliable.
+const shards = checkpoint.Shards
+
+// Store holds the contents of one counter. It is safe for concurrent use.
 type Store struct {
-	shards   []shard
-	limits   limits
-	pools    []*pagePool
-	payments *paymentTable
-	resized  [maxResizedTables]atomic.Pointer[paymentTable] // see resize.go
-	attempts *attemptTable
+	shards [shards]shard // first, so that each starts a cache line
 
-	// changed has a bit for each group of the shards' tables that has unsaved entries, and marked for
-	// each group that must be saved whole. Both are nil if the store is not saved.
-	changed, marked dirtyBits
-	firstGroups     [tables + 1]int
+	shape       rules.CounterShape
+	hasTotals   bool
+	isConverted bool // see converted.go
 
-	clockBounds func(now int64) (earliest, latest int64) // may be nil
-	feed        atomic.Pointer[Feed]                     // nil without other nodes
-	rebuild     atomic.Pointer[Rebuild]                  // nil unless a fill is about to be merged
-	loads       atomic.Int32                             // Restorers that are not done
-	// lostEarlier is the time of the newest payment that a restore or a copy could not supply, for lack of memory here
-	// or at its source.
-	lostEarlier atomic.Int64
+	// The store had these records when it was loaded or filled, and all that were written before from.
+	positions countlog.Positions
+	from      int64
 
-	_          [64]byte // keeps the fields below off the cache line that checks read
-	unfinished atomic.Pointer[unfinishedGroup]
-	rate       trafficRate
-	headMemory hugepages.Slab[blockRef]
-	resizing   sync.Mutex // for new tables in resized
-	rebuilding sync.Mutex // held while rebuild is set
-	uniqueKeys atomic.Uint64
-	turns      [turnLocks]sync.Mutex
+	trustedUntil atomic.Int64 // nothing expires by a later clock
+	maxEntries   atomic.Int64 // for the recent payments of each shard
+	since        atomic.Int64 // the time of the own institution's oldest payment
+	lostUntil    atomic.Int64
+
+	guestsMu sync.RWMutex
+	guests   map[uint64]int64 // like since
 }
 
-// limits apply to each shard.
-type limits struct {
-	bytes         int // for blocks
-	groups, heads int // of the subjectTable
-	busy, habits  int
-	lostParts     int
-}
-
-// shard holds everything about some of the subjects.
 type shard struct {
-	mu    sync.Mutex
-	index int
-	// lostUntil is the time of the newest payment that was dropped for lack of memory.
-	lostUntil int64
-	firstAt   int64 // time of the oldest payment that was ever listed
-	traffic   Traffic
-	habits    habitTable
-	counts    subjectTable
-	lost      []lostPart // nil until a payment is evicted that a rule needs
-	inherited []inheritedParts
-
-	savedLostUntil int64
+	mu        sync.Mutex
+	currency  uint16             // the usual one, which the first tile sets
+	positions countlog.Positions // like those of the store, but may be later
+	added     int64              // see Store.Added
+	recent    recent
+	lost      []bounds
+	links     lists.Table[link]
+	tiles     lists.Table[word]
+	sightings lists.Table[sighting]
+	totals    lists.Table[total]
+	habits    lists.Table[Habit]
+	_         [56]byte // up to a whole cache line
 }
 
-const (
-	// shardBytes is large enough that shards fill evenly, and small enough that one is rehashed in about a millisecond.
-	shardBytes = 4 << 20
-	// bytesPerSmallestBlock is the memory for a subject with one payment: its block, and a head.
-	bytesPerSmallestBlock = headerBytes + entryBytes + headBytes
-	headBytes             = 4
-	minBlocks             = 64
-)
-
-func newLimits(bytes int) (l limits) {
-	blocks := max(minBlocks, bytes/bytesPerSmallestBlock)
-	l.groups = max(1, blocks/maxHeadsPerGroup)
-	l.heads = l.groups * min(maxHeadsPerGroup, 1<<(bits.Len(uint(blocks))-1))
-	l.bytes = blocks*bytesPerSmallestBlock - l.heads*headBytes
-	l.busy = minBusy + l.bytes*3/4/pageBytes
-	l.lostParts = max(1, bytes/bytesPerLostPart)
-	return l
-}
-
-// New returns a store that takes up to the given bytes for counts, and keeps that many habits. It recognises
-// repeated payments with a table that starts with the given entries, at [BytesPerPayment] each, and can grow to about
-// maxPayments.
-func New(bytes int64, payments, maxPayments, habits int) *Store {
-	shards := max(1, bytes/shardBytes)
-	sets := divideUp(max(1, payments), entriesPerLine)
-	s := &Store{shards: make([]shard, shards), payments: newPaymentTable(uint64(sets), uint64(maxPayments))}
-	s.attempts = newAttemptTable(sets*entriesPerLine, s.MaxPayments())
-	s.limits = newLimits(int(bytes / shards))
+// NewStore returns an empty store.
+func NewStore(shape rules.CounterShape) *Store {
+	s := &Store{guests: map[uint64]int64{}}
+	s.setShape(shape)
+	entries, heads := new(hugepages.Slab[entry]), new(lists.Memory)
 	for i := range s.shards {
-		if i%shardsPerPool == 0 {
-			s.pools = append(s.pools, newPagePool(bytes))
-		}
-		s.shards[i] = shard{index: i, counts: subjectTable{heads: make([]blockRef, s.limits.groups), blockHeap: blockHeap{pool: s.pools[i/shardsPerPool]}}}
+		sh := &s.shards[i]
+		sh.recent.memory, sh.tiles.Memory, sh.sightings.Memory, sh.totals.Memory, sh.habits.Memory = entries, heads, heads, heads, heads
 	}
-	s.SetMaxHabits(habits)
+	s.since.Store(math.MaxInt64)
+	s.TrustUntil(math.MaxInt64)
 	return s
 }
 
-// MaxPayments returns the number of entries to which the table of payments can grow.
-func (s *Store) MaxPayments() int { return int(s.payments.capacity()) }
-
-// SetMaxHabits replaces the number of habits given to New. Call it before any other method.
-func (s *Store) SetMaxHabits(habits int) {
-	s.limits.habits = max(1, (habits+len(s.shards)-1)/len(s.shards))
-	memory := newTableMemory[habit](len(s.shards), s.limits.habits)
-	for i := range s.shards {
-		s.shards[i].habits = habitTable{chainedTable: newChainedTable(s.limits.habits, memory)}
-	}
-	s.numberGroups()
+func (s *Store) setShape(shape rules.CounterShape) {
+	s.shape, s.hasTotals = shape, shape.Only == rules.Paid && shape.Window.Calendar != "" || shape.Only == rules.Suspicious
 }
 
-func (s *Store) shardOf(subject uint64) *shard {
-	i, _ := bits.Mul64(mixBits(subject), uint64(len(s.shards)))
-	return &s.shards[i]
-}
+// TrustUntil protects the store from a clock that has jumped beyond a time.
+func (s *Store) TrustUntil(at int64) { s.trustedUntil.Store(at) }
 
-// lock locks the shard of a subject.
+// KeepAll stops the store's clock in 1972, so that no payment leaves it.
+func (s *Store) KeepAll() { s.TrustUntil(2 * 366 * day) }
+
+// SetRecentBytes limits the memory for recognizing recent payments.
+func (s *Store) SetRecentBytes(bytes int64) { s.maxEntries.Store(bytes / shards / entryBytes) }
+
 func (s *Store) lock(subject uint64) *shard {
-	sh := s.shardOf(subject)
+	sh := &s.shards[subject%shards]
 	sh.mu.Lock()
 	return sh
 }
 
-// Read stores the facts about a subject in *into, as they are without this payment. So a repeated
-// check gets the same answer as the first. The result is true if payments in its windows may have been
-// dropped for lack of memory.
-func (s *Store) Read(p *Payment, into *rules.Velocity) (mayLackPayments bool) {
-	*into = rules.Velocity{}
-	s.inherit(p)
-	if p.Former != 0 {
-		s.followFormer(p)
+func (s *Store) eachShard(visit func(*shard)) {
+	for i := range s.shards {
+		sh := s.lock(uint64(i))
+		visit(sh)
+		sh.mu.Unlock()
 	}
-	sh := s.lock(p.Subject)
+}
+
+// recentExpiry returns the time before which recent payments may be dropped.
+func (s *Store) recentExpiry(now int64) int64 { return min(now, s.trustedUntil.Load()) - day }
+
+// expiry returns the time before which payments may be dropped.
+func (s *Store) expiry(now int64) int64 {
+	return s.shape.Window.Start(min(now, s.trustedUntil.Load()) - maxLead)
+}
+
+// find returns the entry of an event's payment, or a zero entry. stored is nil unless the shard has it.
+func (s *Store) find(sh *shard, e *Event) (found entry, stored *entry) {
+	id := e.id()
+	if stored = sh.recent.find(id); stored != nil {
+		return *stored, stored
+	}
+	if e.Earlier.State != 0 && sh.recent.mayHaveForgotten(id, e.Earlier.Since, s.recentExpiry(e.Now)) {
+		return e.assumed(), nil
+	}
+	return entry{}, nil
+}
+
+// Values is what a store has about a subject.
+type Values struct {
+	rules.Reading
+	Habit  Habit
+	Lost   Lost
+	Former uint64 // the subject's key under the previous token key, or 0
+}
+
+// Read stores a subject's values in empty Values, as they are without the event's payment. Only signs include it.
+func (s *Store) Read(e *Event, into *Values) {
+	w := &s.shape.Window
+	start, latest := w.Start(e.At), e.At+maxLead // a concurrent check may have read the clock a little later
+	if e.State.Has(IsRow) {
+		latest = e.At
+	}
+	sh := s.lock(e.Subject)
 	defer sh.mu.Unlock()
-	earlier := s.findPayment(p)
-	if p.WasCounted && !earlier.isCounted {
-		earlier = p.forgottenEntry()
+	if links := sh.links.Get(e.Subject); len(links) > 0 {
+		into.Former = links[0].former
 	}
-	s.readHabit(sh, p, &earlier, into)
-	if !p.readsCounts() {
-		return false
-	}
-	var first *block
-	if p.Key != 0 && !earlier.isCounted && !p.IsOnlyRead { // Add would promote it, and a retry would then read other windows
-		first = s.findAndPromote(sh, p)
-	} else {
-		first = sh.counts.find(p.Subject)
-	}
-	if b := first.buckets(); b != nil {
-		b.read(p, &earlier, into)
-	} else if first != nil {
-		sh.counts.read(first, p, &earlier, into)
-	}
-	lostUntil := max(sh.lostUntil, s.lostEarlier.Load())
-	return p.earliest() <= lostUntil && lostUntil <= p.Now+maxLead
-}
-
-// Add counts a payment for a subject. If it was counted before, the newest answer decides whether
-// it is paid and whether its amount is usual, unless that answer has only refused another amount.
-func (s *Store) Add(p *Payment) {
-	if p.Key == 0 {
-		unique := s.withUniqueKey(*p)
-		p = &unique
-	}
-	sh := s.lock(p.Subject)
-	defer sh.mu.Unlock()
-	s.noteLate(lateCheck, p)
-	earlier := s.findPayment(p)
-	if p.WasCounted && !earlier.isCounted {
-		// Outcomes may have changed its marks, which are forgotten. So the new answer changes nothing. An
-		// event would make the other nodes count the payment again.
+	if s.shape.Only == rules.Suspicious {
+		into.Count = readSigns(sh.totals.Get(e.Subject), periodOf(w, e.At))
 		return
 	}
-	if earlier.isCounted && s.updateParty(sh, p, &earlier) {
-		s.feed.Load().append(eventParty, p)
+	var own *entry
+	if found, _ := s.find(sh, e); found.state().countsIn(s.shape.Only) {
+		own = &found
 	}
-	if earlier.isCounted && p.Amounts.isSettled {
-		return
-	}
-	if p.Amounts.differ {
-		single, old := p.withAmount(p.Amounts.counting()), p.countedAmount(&earlier)
-		if earlier.isCounted && s.changeAmount(sh, &single, &earlier, old) {
-			s.feed.Load().appendAmount(&single, old)
-		}
-		if earlier.isCounted && p.IsDenied && p.Amount != single.Amount {
-			return
-		}
-		p = &single
-	}
-	if !earlier.isCounted {
-		s.count(sh, p)
-		s.feed.Load().append(eventCount, p)
-		return
-	}
-	hasMoved := s.moveToAnswer(sh, p, &earlier)
-	if s.setMarks(sh, p, &earlier, earlier.marks().afterAnswer(p)) || hasMoved {
-		s.feed.Load().append(eventAnswerAgain, p)
-	}
-}
-
-// withUniqueKey gives p a key that no other payment has, so that other nodes count it once even if
-// they get it twice.
-func (s *Store) withUniqueKey(p Payment) Payment {
-	p.Key = max(1, MixHashes(s.uniqueKeys.Add(1), uint64(p.Now))) // the counter starts again in each process
-	return p
-}
-
-// afterAnswer returns the state of a payment after another check. It is no longer declined, because
-// the check may be a new attempt that succeeds.
-func (m marks) afterAnswer(p *Payment) marks {
-	newest := p.marks()
-	next := m&(markSign|markPast|markGood|markSecondAmount) | newest&(markUsual|markDenied)
-	if m.has(markGood) { // another stop does not outweigh the finding
-		next |= markUsual
-	}
-	if p.HasUnusualAmount && m.has(markUsual) != next.has(markUsual) {
-		next = next.with(markSign, !next.has(markUsual))
-	}
-	return next
-}
-
-// count counts a new payment.
-func (s *Store) count(sh *shard, p *Payment) {
-	m := p.marks()
-	s.addPayment(p, m)
-	if h := s.touchHabit(sh, p, p.Currency, m.has(markUsual)); h != nil && m.has(markUsual) {
-		h.add(p.Amount)
-	}
-	if m.has(markSign) {
-		s.setSign(sh, p, p.At, true)
-	}
-	first := s.findAndPromote(sh, p)
-	if p.Now-p.At > maxAge {
-		return
-	}
-	e := p.asRecent(m)
-	b := s.touchBuckets(sh, first)
-	sh.traffic.add(p, b != nil)
-	if b != nil {
-		b.add(&e, p)
-	} else {
-		s.list(sh, &e, p)
-	}
-}
-
-// setMarks changes the state of a counted payment, and reports whether it was different. It never undoes an approval.
-func (s *Store) setMarks(sh *shard, p *Payment, earlier *countedPayment, next marks) bool {
-	old := earlier.marks()
-	if old.isApproved() {
-		next |= markApproved
-	}
-	if old == next {
-		return false
-	}
-	earlier.setMarks(p.Key, next)
-	at := earlier.countedAt(p)
-	if old.has(markUsual) != next.has(markUsual) {
-		s.setUsual(sh, p, next.has(markUsual))
-	}
-	if old.has(markSign) != next.has(markSign) {
-		s.setSign(sh, p, at, next.has(markSign))
-	}
-	if old.isPaid() == next.isPaid() && old.isApproved() == next.isApproved() {
-		return true
-	}
-	if first := sh.counts.find(p.Subject); first.buckets() != nil {
-		if old.isPaid() != next.isPaid() {
-			s.touchBuckets(sh, first).setPaid(p, at, next.isPaid())
-		}
-	} else if e := s.touchOwnRecent(sh, p, earlier); e != nil {
-		e.setState(next.isPaid(), next.isApproved())
-	} else if next.isPaid() && !old.isPaid() && at <= sh.lostUntil { // it was evicted as unpaid
-		s.keepPaid(sh, &recentPayment{subject: p.Subject, at: at, amount: p.Amount, currency: p.Currency}, 1, p)
-	}
-	return true
-}
-
-// touchOwnRecent returns a counted payment's entry for a change, or nil.
-func (s *Store) touchOwnRecent(sh *shard, p *Payment, earlier *countedPayment) *listEntry {
-	b, own := sh.counts.findOwn(p, earlier)
-	if own != nil {
-		s.touchEntry(sh, b, own)
-	}
-	return own
-}
-
-// Correction is something that becomes known about a payment after its check.
-type Correction uint8
-
-// Each correction is followed by the one that undoes it.
-const (
-	Declined      Correction = iota // it does not count as paid, unless it was approved
-	NotDeclined                     // it was approved after all
-	Fraud                           // its amount leaves the habit
-	NotFraud                        // its amount returns, or enters if it was stopped
-	Suspicious                      // it is a sign of a stolen card
-	NotSuspicious                   // it is no sign
-	corrections
-)
-
-// Correct applies a correction. p describes the payment and its verdict, and p.At is the time of
-// the check. Repeating a correction changes nothing, unless p.Key is zero.
-func (s *Store) Correct(p *Payment, c Correction) {
-	if p.Key == 0 {
-		if c <= NotDeclined {
-			return // the payment cannot be found
-		}
-		unique := s.withUniqueKey(*p)
-		p = &unique
-	}
-	sh := s.lock(p.Subject)
-	defer sh.mu.Unlock()
-	if p.Amounts.differ {
-		earlier := s.findPayment(p)
-		single := p.withAmount(p.countedAmount(&earlier))
-		p = &single
-	}
-	s.noteLate(eventCorrection+event(c), p)
-	switch isNew := s.correct(sh, p, c); {
-	case isNew && c == NotDeclined:
-		s.feed.Load().appendNotDeclined(p)
-	case isNew:
-		s.feed.Load().append(eventCorrection+event(c), p)
-	}
-}
-
-// correct reports whether the correction is new.
-func (s *Store) correct(sh *shard, p *Payment, c Correction) bool {
-	isSet := c%2 == 0
-	if c <= NotDeclined {
-		return s.setDeclined(sh, p, isSet)
-	}
-	// A finding has an entry of its own in the table of payments, because each node that has checked
-	// the payment reports it. The entry's only mark is whether the finding is set.
-	finding := *p
-	finding.Key ^= mixBits(uint64(c/2)) &^ timeMask
-	earlier, state := s.findPayment(&finding), marks(0).with(markSign, isSet)
 	switch {
-	case !earlier.isCounted:
-		s.addPayment(&finding, state)
-	case earlier.marks() == state:
-		return false
+	case e.State.Has(IsOnlySighting):
+		sh.tilesOf(e.Subject).read(e, start, latest, nil, &into.Reading)
+	case s.shape.Only == rules.Usual:
+		if h := findHabit(sh.habits.Get(e.Subject), e.Currency); h != nil && !h.isIdle(start) {
+			if into.Habit = *h; own != nil {
+				into.Habit.remove(own.amount)
+			}
+		}
+	case s.hasTotals:
+		if own != nil && w.Start(own.at) != start {
+			own = nil
+		}
+		readTotals(sh.totals.Get(e.Subject), periodOf(w, start), e.Currency, own, &into.Reading)
 	default:
-		earlier.setMarks(finding.Key, state)
+		sh.tilesOf(e.Subject).read(e, start, latest, own, &into.Reading)
 	}
-	if c >= Suspicious {
-		s.setSign(sh, p, p.At, isSet)
-	} else if p.Amount > 0 {
-		s.correctHabit(sh, p, !isSet)
+	if s.shape.HasDistinct {
+		into.Distinct = s.readDistinct(sh, e, own, start, latest)
 	}
-	return true
+	into.Lost = sh.lostOf(e.Subject, e.Now)
 }
 
-// maxFeedLag is how long a sibling's check can take to arrive while that sibling answers.
-const maxFeedLag = 5 * second
-
-// setDeclined declines a payment or approves it, and reports whether that is new.
-func (s *Store) setDeclined(sh *shard, p *Payment, isDeclined bool) bool {
-	earlier := s.findPayment(p)
-	if !earlier.isCounted && p.At > max(p.Now-maxFeedLag, s.payments.lostUntil.Load()+tickMillis) {
-		check := *p // its event is still on the way from a sibling
-		check.Now, check.IsPast = p.At, false
-		s.count(sh, &check)
-		earlier = s.findPayment(p)
+// Apply counts an event, unless the store had its record when it was loaded or filled.
+func (s *Store) Apply(e *Event) {
+	sh := s.lock(e.Subject)
+	defer sh.mu.Unlock()
+	if e.Run != 0 && (e.Offset < sh.positions[e.Run] || e.Now < s.from) {
+		return
 	}
-	if !earlier.isCounted { // the table has dropped it
-		earlier = s.addPayment(p, p.marks().with(markDeclined, !isDeclined && !p.IsDenied))
+	old, stored := s.find(sh, e)
+	next := old.after(e, s.shape.Only)
+	didCount, counts := old.state().countsIn(s.shape.Only), next.state().countsIn(s.shape.Only)
+	isSame := didCount == counts && old.at == next.at && old.amount == next.amount
+	if isSame && old.tag != 0 && stored == nil {
+		return // another node may know better what it was before
 	}
-	if isDeclined {
-		return s.setMarks(sh, p, &earlier, earlier.marks()&^markDenied|markDeclined)
+	if isSame = isSame || e.State.Has(IsOnlySighting); didCount && !isSame {
+		s.remove(sh, e, &old)
 	}
-	return s.setMarks(sh, p, &earlier, earlier.marks()|markApproved)
+	if counts && !isSame {
+		s.add(sh, e, &next)
+	}
+	if counts && s.shape.HasDistinct && e.Party != 0 {
+		s.addSighting(sh, e, &old, &next)
+	}
+	if stored != nil {
+		*stored = next
+	} else {
+		sh.recent.add(&next, s.recentExpiry(e.Now), int(s.maxEntries.Load()))
+	}
 }
 
-// correctHabit adds the amount of a payment to the habit, or removes it, because of a finding.
-func (s *Store) correctHabit(sh *shard, p *Payment, isUsual bool) {
-	// For a day, another check can repeat a stopped payment and let it pass. The marks keep that
-	// check from adding the amount again.
-	if earlier := s.findPayment(p); !p.IsUsual && earlier.isCounted && p.Now-p.At <= day {
-		if m := earlier.marks(); isUsual || m.has(markGood) {
-			s.setMarks(sh, p, &earlier, m.with(markUsual|markGood, isUsual))
-			return
+func (s *Store) add(sh *shard, e *Event, p *entry) {
+	switch {
+	case s.shape.Only == rules.Usual:
+		sh.addHabit(e.Subject, newHabit(p, e.Currency), s.expiry(e.clock()))
+	case s.hasTotals:
+		s.addTotal(sh, e.Subject, total{p.amount, 1, e.Currency, periodOf(&s.shape.Window, p.at)}, e.clock())
+	default:
+		if length := s.addTile(sh, e.Subject, newTile(p.at, p.amount, e.Currency), e.clock()); length <= busyDay && !e.State.Has(IsRow) {
+			sh.added++
 		}
 	}
-	switch h := sh.habits.find(p.Subject, p.Currency); {
-	case isUsual && (h != nil || !p.IsUsual): // a payer who was always stopped has no habit yet
-		s.setUsual(sh, p, true)
-	case !isUsual && h != nil && h.mayContain(p.Amount):
-		s.setUsual(sh, p, false)
-	}
 }
 
-// inherit copies a subject's counters from its former hash, if it has none under the new one.
-// Counterparties are left out, because their hashes have changed too and each would count twice.
-func (s *Store) inherit(p *Payment) {
-	if p.Former == 0 || s.isKnown(p.Subject) {
+// addTile prunes the subject's list if that is full, and returns its length.
+func (s *Store) addTile(sh *shard, subject uint64, t tile, now int64) int {
+	if sh.tiles.Keys() == 0 {
+		sh.currency = t.currency
+	}
+	width := t.width(sh.currency)
+	list := sh.tiles.Extend(subject, width, func(_ uint64, list []word) []word {
+		return tileList{list, sh.currency}.prune(&s.shape.Window, s.expiry(now))
+	})
+	if list != nil {
+		t.pack(list[len(list)-width:])
+	}
+	return len(list)
+}
+
+func (s *Store) addTotal(sh *shard, subject uint64, more total, now int64) {
+	if t := findTotal(sh.totals.Get(subject), more.period, more.currency); t != nil {
+		t.add(&more)
 		return
 	}
-	var habits []habit
-	var buckets *busySubject
-	from := s.lock(p.Former)
-	for _, h := range from.habits.of(p.Former) {
-		habits = append(habits, *h)
-	}
-	payments := from.counts.copyPayments(p.Former)
-	if b := from.counts.find(p.Former).buckets(); b != nil {
-		buckets = &busySubject{totals: b.totals}
-	}
-	from.mu.Unlock()
-
-	to := s.lock(p.Subject)
-	defer to.mu.Unlock()
-	if to.has(p.Subject) { // another check was faster
-		return
-	}
-	for _, h := range habits {
-		h.subject = p.Subject
-		s.putHabit(to, h)
-	}
-	for i := len(payments) - 1; i >= 0; i-- {
-		payments[i].subject = p.Subject
-		payments[i].party = 0
-		s.list(to, &payments[i], p)
-	}
-	if buckets != nil {
-		s.mergeBusy(to, p.Subject, buckets, p, false)
+	oldest := periodOf(&s.shape.Window, s.expiry(now))
+	if list := sh.totals.Extend(subject, 1, func(_ uint64, list []total) []total { return pruneTotals(oldest, list) }); list != nil {
+		list[len(list)-1] = more
+		sh.added++
 	}
 }
 
-func (s *Store) isKnown(subject uint64) bool {
-	sh := s.lock(subject)
-	defer sh.mu.Unlock()
-	return sh.has(subject)
+func (s *Store) remove(sh *shard, e *Event, p *entry) {
+	switch {
+	case s.shape.Only == rules.Usual:
+		findHabit(sh.habits.Get(e.Subject), e.Currency).remove(p.amount)
+	case s.hasTotals:
+		findTotal(sh.totals.Get(e.Subject), periodOf(&s.shape.Window, p.at), e.Currency).remove(p.amount)
+	default:
+		sh.tilesOf(e.Subject).remove(p, e.Currency)
+	}
 }
 
-func (sh *shard) has(subject uint64) bool {
-	for range sh.habits.of(subject) {
-		return true
-	}
-	return sh.counts.find(subject) != nil
+func (s *Store) prune(sh *shard, now int64) {
+	w, expiry := &s.shape.Window, s.expiry(now)
+	sh.tiles.Prune(func(_ uint64, list []word) []word { return tileList{list, sh.currency}.prune(w, expiry) })
+	sh.totals.Prune(func(_ uint64, list []total) []total { return pruneTotals(periodOf(w, expiry), list) })
+	sh.sightings.Prune(func(_ uint64, list []sighting) []sighting { return pruneSightings(expiry, list) })
+	sh.habits.Prune(func(_ uint64, list []Habit) []Habit { return pruneHabits(expiry, list) })
+	sh.links.Prune(func(_ uint64, list []link) []link { return pruneLinks(expiry, list) })
+	sh.lost = slices.DeleteFunc(sh.lost, func(b bounds) bool { return b.until <= min(now, s.trustedUntil.Load()) })
 }
+
+// Sweep deletes what has left the window, and frees its memory.
+func (s *Store) Sweep(now int64) {
+	s.eachShard(func(sh *shard) {
+		s.prune(sh, now)
+		sh.recent.fit(s.recentExpiry(now), int(s.maxEntries.Load()))
+	})
+}
+
+func (sh *shard) bytes() int64 {
+	bytes := sh.tiles.Bytes() + sh.totals.Bytes() + sh.sightings.Bytes() + sh.habits.Bytes() + sh.links.Bytes()
+	for i := range sh.lost {
+		bytes += int64(len(sh.lost[i].cells)) * boundBytes
+	}
+	return bytes
+}
+
+// Bytes returns the memory of the store, without that for recent payments.
+func (s *Store) Bytes() (bytes int64) {
+	s.eachShard(func(sh *shard) { bytes += sh.bytes() })
+	return bytes
+}
+
+// Subjects returns about the number of subjects.
+func (s *Store) Subjects() (count int) {
+	s.eachShard(func(sh *shard) { count += sh.tiles.Keys() + sh.totals.Keys() + sh.habits.Keys() })
+	return count
+}
+
+// Added returns how many live payments have taken memory since the store was made. Those of a busy subject take none.
+func (s *Store) Added() (count int64) {
+	s.eachShard(func(sh *shard) { count += sh.added })
+	return count
+}
+
+// NotePayment extends the history of an institution, which is 0 for the node's own, to a time. It returns the time
+// from which the store has that history.
+func (s *Store) NotePayment(institution uint64, at int64) (since int64) {
+	if institution == 0 {
+		for since = s.since.Load(); at < since && !s.since.CompareAndSwap(since, at); {
+			since = s.since.Load()
+		}
+		return min(since, at)
+	}
+	s.guestsMu.RLock()
+	since, isKnown := s.guests[institution]
+	s.guestsMu.RUnlock()
+	if isKnown && since <= at {
+		return since
+	}
+	if at != math.MaxInt64 {
+		s.guestsMu.Lock()
+		s.guests[institution] = at
+		s.guestsMu.Unlock()
+	}
+	return at
+}
+
+// Since is like NotePayment, but changes nothing. It returns math.MaxInt64 without a history.
+func (s *Store) Since(institution uint64) int64 { return s.NotePayment(institution, math.MaxInt64) }

@@ -50,21 +50,20 @@ func (n *network) recordOutcome(m *member, p checkedPayment) {
 	}
 	looksStolen := blame.SuggestsStolenCard(p.stop, outcome)
 	changesSign := looksStolen != blame.SuggestsStolenCard(p.stop, blame.OutcomeUnknown)
-	passed := check.PassedPayment{At: p.At, Amount: p.Amount, Currency: n.history.Currency(p.Payment)}
-	counters := m.checker.VelocityCounters()
-	n.history.Parties(p.Payment, func(role risk.Role, id history.ID) {
-		lookup := n.token(id)
-		subject := &check.Subject{Kind: lookup.Kind, Role: role, Asked: []risk.TokenLookup{lookup}}
-		if changesSign {
-			counters.SetStolenCardSign(subject, p.At, looksStolen)
-		}
-		switch {
-		case p.IsFraud() && p.hasPassed:
-			counters.SetFraud(subject, passed, true)
-		case !p.IsFraud() && !p.hasPassed:
-			counters.SetFraud(subject, passed, false)
-		}
-	})
+	q := n.queryOf(m, p.Payment)
+	q.Now, q.Payment.TransactionID = time.UnixMilli(p.At), "" // the backtest knows how the payment has counted
+	switch {
+	case changesSign && looksStolen:
+		m.checker.Correct(q, risk.Allow, check.Suspicious)
+	case changesSign:
+		m.checker.Correct(q, risk.Allow, check.NotSuspicious)
+	}
+	switch {
+	case p.IsFraud() && p.hasPassed:
+		m.checker.Correct(q, risk.Allow, check.Fraud)
+	case !p.IsFraud() && !p.hasPassed:
+		m.checker.Correct(q, risk.Allow, check.NotFraud)
+	}
 }
 
 // isRefused reports whether the verdict rules out a payment of this amount.

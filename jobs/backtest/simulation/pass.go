@@ -157,11 +157,11 @@ func (s *pass) report(n *network, p checkedPayment) error {
 }
 
 func (s *pass) noteLostCounts(n *network) {
-	if s.scorer == nil || s.neededFacts.Windows == 0 && !s.neededFacts.Today {
+	if s.scorer == nil || !s.neededFacts.HasLimits() {
 		return
 	}
 	for _, m := range n.members {
-		s.hasLostCounts = s.hasLostCounts || m.checker.FindMemoryShortage() != nil
+		s.hasLostCounts = s.hasLostCounts || m.checker.FindMemoryShortage().LacksCounts
 	}
 }
 

@@ -55,7 +55,6 @@ type plan struct {
 
 	// busiestMonth has, for each institution, the most subjects that it counts within countedDays.
 	busiestMonth []int
-	subjects     []int // and those of all its payments
 }
 
 // countedDays covers the longest window of a counter, with its blur.
@@ -96,13 +95,13 @@ func (p *plan) allInstitutions() []uint32 {
 }
 
 func (p *plan) measureInstitutions() {
-	p.busiestMonth, p.subjects = make([]int, p.institutions), make([]int, p.institutions)
+	p.busiestMonth = make([]int, p.institutions)
 	p.measure(p.history.Payments)
 	p.measure(p.history.Refunds)
 	p.measure(p.history.Declines)
 }
 
-// measure adds the subjects of payments to p.subjects, and those of their busiest month to p.busiestMonth.
+// measure adds the subjects of the busiest month of some payments to p.busiestMonth.
 func (p *plan) measure(payments []history.Payment) {
 	before := slices.Clone(p.busiestMonth)
 	inMonth := make([]int, p.institutions)
@@ -113,39 +112,25 @@ func (p *plan) measure(payments []history.Payment) {
 		}
 		institution, count := p.institutionOf(&payments[i]), p.countedSubjects(&payments[i])
 		inMonth[institution] += count
-		p.subjects[institution] += count
 		p.busiestMonth[institution] = max(p.busiestMonth[institution], before[institution]+inMonth[institution])
 	}
 }
 
-// countedSubjects returns for how many subjects of a payment the rules read counters.
+// countedSubjects returns about how many subjects a payment has in all counters.
 func (p *plan) countedSubjects(payment *history.Payment) (count int) {
 	p.history.Subjects(payment, func(role risk.Role, id history.ID) {
-		if p.neededFacts.Roles[role] || p.neededFacts.Kinds[p.history.Identifiers[id].Lookup.Kind] {
-			count++
+		kind := p.history.Identifiers[id].Lookup.Kind
+		for _, c := range p.neededFacts.Counters {
+			if cmp.Or(c.By.Role, role) == role && cmp.Or(c.By.Kind, kind) == kind {
+				count++
+			}
 		}
 	})
-	return max(count, len(p.neededFacts.Counters))
+	return count
 }
 
-// The counters take their memory as payments arrive, up to these bytes for each subject of the busiest
-// month. With ampleBytes, most subjects that are busy get buckets. With leastBytes, the others stay
-// exact in their place.
-const (
-	ampleBytes    = 1024
-	leastBytes    = 128
-	ampleTotal    = 512 << 20
-	smallestBytes = 1 << 20
-)
-
-// newCounters returns counters that forget nothing that a rule reads.
+// newCounters returns counters that forget nothing that a rule reads. They take their memory as payments arrive.
 func (p *plan) newCounters(institution uint32) *check.VelocityCounters {
-	month := int64(p.busiestMonth[institution])
-	bytes := int64(smallestBytes)
-	if p.neededFacts.Windows != 0 || p.neededFacts.Today || len(p.neededFacts.Counters) > 0 {
-		bytes += max(month*leastBytes, min(month*ampleBytes, ampleTotal/int64(p.institutions)))
-	}
-	habits := 2 * min(p.subjects[institution], 2*len(p.history.Identifiers)) // a subject may pay in several currencies
-	const daysOfRepetitions = 4
-	return check.NewVelocityCounters(1024+habits, int(1024+month*daysOfRepetitions/countedDays), bytes)
+	const bytesPerSubject, smallestBytes = 1024, 1 << 20
+	return check.NewVelocityCounters(0, 0, smallestBytes+int64(p.busiestMonth[institution])*bytesPerSubject)
 }

@@ -12,7 +12,7 @@ import (
 
 // recordDecline tells m's node that the payment of its last check was declined.
 func (n *network) recordDecline(m *member, v *risk.Verdict, needed *rules.NeededFacts) {
-	if needed.ReadsPaid() {
+	if needed.Counts(rules.Paid) {
 		m.checker.Correct(&m.query, v.Advice, check.Declined)
 	}
 	if needed.ReadsSetbacks() && !isRefused(v, m.query.Payment.Amount) {

@@ -309,12 +309,6 @@ func (l *Log) NoteUncopied(from, to int64) {
 	l.historyChanges++
 }
 
-// OwnSince returns when the log's directory was first used. Earlier records of this node come from a backup or a copy.
-func (l *Log) OwnSince() int64 {
-	h, _ := l.currentHistory()
-	return h.Runs[slices.IndexFunc(h.Runs, func(r run) bool { return r.ID != 0 })].BeganAt
-}
-
 // WasInterrupted reports whether the last run has ended without Close, or in doubt.
 func (l *Log) WasInterrupted() bool {
 	h, _ := l.currentHistory()

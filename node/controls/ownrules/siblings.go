@@ -46,8 +46,8 @@ func (k *Keeper) fills() *apiv1.CounterFills {
 	fills := k.Fills()
 	fills.WaitingRules = slices.DeleteFunc(fills.WaitingRules, func(id string) bool { return !strings.HasPrefix(id, rules.OwnPrefix) })
 	fills.Counters = slices.DeleteFunc(fills.Counters, func(c *apiv1.CounterFill) bool {
-		isRead := func(h rules.History) bool { return h.Series == c.Name }
-		return !strings.HasPrefix(c.Name, rules.OwnPrefix) && !slices.ContainsFunc(program.Histories(), isRead)
+		isRead := func(read *rules.Counter) bool { return read.IsBuiltIn && read.Name == c.Name }
+		return !strings.HasPrefix(c.Name, rules.OwnPrefix) && !slices.ContainsFunc(program.Counters(), isRead)
 	})
 	return fills
 }

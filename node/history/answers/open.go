@@ -38,7 +38,7 @@ type Service struct {
 	Copies   *copies.Keeper
 
 	// These may be nil, and must be set before Run.
-	// AwaitCounters waits until the velocity counters have all stored checks.
+	// AwaitCounters waits until the velocity counters know the recent payments.
 	AwaitCounters func(context.Context) error
 	// RequireCaller returns an error if the caller has given up during a pause of this process.
 	RequireCaller func(context.Context) error
@@ -68,7 +68,7 @@ func Open(e *env.Env, checkWritable func() error, keys *serving.Keys) (*Service,
 	}
 	s.options = &decisions.Options{Logger: e.Log, Now: e.Now, TrustedTime: e.TrustedTime, Hold: checkWritable, Journal: s.Checks}
 	s.options.FreeBytes, s.options.Reserve = e.FreeBytes, e.Config.Disk.Reserve
-	s.options.Life, s.options.Node, s.options.NodeID = e.Life, e.Config.Name, decisions.NodeIDPrefixOf(e.ID)
+	s.options.Life, s.options.Node = e.Life, e.Config.Name
 	s.options.UnfinishedBytes = int(min(system.Memory()/unfinishedMemoryDivisor, maxUnfinishedBytes))
 	keepsDecisions := c.AreStored()
 	if keepsDecisions {
@@ -92,7 +92,7 @@ func Open(e *env.Env, checkWritable func() error, keys *serving.Keys) (*Service,
 		s.feed = feed.New(e, s.logs, s.Archive, s.Copies)
 	}
 	// c.Allowed is the maximum number of "allow" answers that are stored per second.
-	s.Recorder = decisions.NewRecorder(s.options.NodeID, s.logs, c.Allowed)
+	s.Recorder = decisions.NewRecorder(decisions.NodeIDPrefixOf(e.ID), s.logs, c.Allowed)
 	return s, nil
 }
 

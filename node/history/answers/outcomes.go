@@ -114,7 +114,7 @@ func (s *Service) tokenizeOutcomes(ctx context.Context, outcomes []*apiv1.Paymen
 	return nil
 }
 
-// applyOutcomes applies the copied and the waiting outcomes until ctx is done.
+// applyOutcomes applies the waiting outcomes until ctx is done.
 func (s *Service) applyOutcomes(ctx context.Context) error {
 	const retryPause = 10 * time.Second
 	schedule := loop.Schedule{Pause: time.Second, Wake: s.Copies.Copied}
@@ -123,9 +123,9 @@ func (s *Service) applyOutcomes(ctx context.Context) error {
 			break
 		}
 		waiting := decisions.Waiting{CompleteUntil: s.Copies.CompleteUntil(), IsLeftTo: s.Copies.IsAnswering, OnUnmatched: s.noteUnmatched}
-		err := errors.Join(s.Archive.CountCopiedOutcomes(ctx), s.Archive.ApplyWaiting(ctx, waiting))
+		err := s.Archive.ApplyWaiting(ctx, waiting)
 		if err != nil && ctx.Err() == nil {
-			s.Log.Warn("failed to apply the outcomes that have waited or were copied; will retry", "error", err)
+			s.Log.Warn("failed to apply the outcomes that have waited; will retry", "error", err)
 			env.Pause(ctx, retryPause)
 		}
 	}

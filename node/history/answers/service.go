@@ -77,7 +77,7 @@ func (s *Service) explainMissing(id decisions.ID, notFound *decisions.NotFoundEr
 		}
 		absent = append(absent, m.SilentNode)
 	}
-	if len(absent) > 0 && id.Node() != s.options.NodeID {
+	if len(absent) > 0 && id.Node() != decisions.NodeIDPrefixOf(s.ID) {
 		return rpcerror.Errorf(problem.NotNow, "this decision may be stored on %s, which cannot be reached now; try again later", strings.Join(absent, ", "))
 	}
 	return LookupError(notFound)

@@ -32,10 +32,20 @@ type Log struct {
 	Name string
 }
 
+// CountLog is the log of the counters. It has its own stream, but a round brings what that has not brought yet. So a node
+// knows how a payment has counted when it gets the payment's decisions, and can apply an outcome to it.
+type CountLog interface {
+	Request() *apiv1.FollowCountsRequest
+	NextParts(*apiv1.FollowCountsRequest) []*apiv1.FollowCountsResponse
+	Receive(*apiv1.FollowCountsResponse) error
+}
+
 // Keeper copies the logs of a node's siblings, and serves its own.
 type Keeper struct {
 	// Copied gets a signal after each round.
 	Copied chan struct{}
+	// Counts, if not nil, must be set before Run.
+	Counts CountLog
 
 	env  *env.Env
 	logs []Log
@@ -137,6 +147,9 @@ func (k *Keeper) CopyLogs(_ context.Context, req *apiv1.CopyLogsRequest) (resp *
 				return nil, env.InternalError(err)
 			}
 		}
+	}
+	if k.Counts != nil {
+		resp.Counts = k.Counts.NextParts(req.Counts)
 	}
 	if f := k.find(req.Node); f != nil {
 		p := f.progress()

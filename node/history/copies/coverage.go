@@ -110,16 +110,6 @@ func (k *Keeper) IsAnswering(name string) bool {
 	return !p.isSilent()
 }
 
-// NewestOf returns the time of a sibling's newest copied record. It is zero if earlier ones are known to be missing.
-func (k *Keeper) NewestOf(name string) int64 {
-	if f := k.find(name); f != nil {
-		if p := f.progress(); p.Bytes+p.OldBytes > 0 {
-			return 0
-		}
-	}
-	return k.newestRecordOf(name)
-}
-
 func (k *Keeper) newestRecordOf(name string) (newest int64) {
 	for _, log := range k.logs {
 		newest = max(newest, log.NewestOf(name))

@@ -153,6 +153,9 @@ func (f *follower) call(ctx context.Context, sources []*recordlog.Source) (*apiv
 	for i, log := range f.logs {
 		req.Logs[log.Name] = sources[i].Request()
 	}
+	if f.Counts != nil {
+		req.Counts = f.Counts.Request()
+	}
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	f.update(func(p *progress) { p.calledAt = time.Now() })
@@ -163,6 +166,9 @@ func (f *follower) call(ctx context.Context, sources []*recordlog.Source) (*apiv
 // apply stores a response, and sets the backlog and the losses in p.
 func (f *follower) apply(sources []*recordlog.Source, resp *apiv1.CopyLogsResponse, p *progress) (err error) {
 	p.Backlog, p.lost = recordlog.Backlog{}, nil
+	for _, part := range resp.Counts {
+		err = errors.Join(err, f.Counts.Receive(part))
+	}
 	for i, log := range f.logs {
 		part := resp.Logs[log.Name]
 		if part == nil {

@@ -1,20 +1,22 @@
-// Package fills gives a node's counters their history, and keeps its declared counters.
+// Package fills keeps a node's counters: it writes the count log and exchanges it with the siblings, saves checkpoints,
+// and gives a counter its history.
 //
-// For each declared counter and each node of the institution, the keeper knows the time up to which the counter has that
-// node's checks. Whatever lies between that time and the start of live counting is a gap, and is replayed from the
-// stored decisions. One mechanism thus fills a new counter, repairs a crash, and adds the history of a sibling that was
-// down or cut off. Each node fills itself, and sends nothing of it to its siblings.
+// A counter gets new contents in one way. They begin as a checkpoint, from the node's disk or from a sibling, or else
+// empty. The stored decisions add what precedes the log. The log is then replayed from the checkpoint's positions, and
+// the contents replace the counter's. That loads a counter after a restart or a crash, fills a new one, and repairs one
+// that has missed records.
 //
 //   - keeper.go: follows the rules, and starts the jobs
-//   - gaps.go, replay.go: find and close the gaps of declared counters
-//   - builtins.go: fills built-in counters
-//   - crash.go: counts again what built-in counters have lost in a crash
-//   - siblings.go: lists and copies declared counters. A counter can reach further back than any stored decision.
+//   - fill.go: such a job
+//   - log.go: writes the log to disk, and sends it to the siblings
+//   - siblings.go: receives their logs, and says whom a starting node waits for
+//   - copy.go: sends and receives checkpoints. A counter can reach further back than any stored decision.
 //   - files.go: saves them. A save writes a whole counter, so a large one is saved rarely, and relies on the replay.
-//   - restore.go: puts them into a backup, and takes them from one
+//   - upgrade.go: converts the files of v0.10.0 and earlier
+//   - restore.go: puts the counters into a backup, and takes them from one
 //   - memory.go: keeps them within their memory, and retries a counter that did not fit
-//   - status.go: the progress, and the alarm
+//   - status.go: the progress, and the alarms
 //
-// Renaming a declared counter keeps its contents. A node that is down delays no rule: the copies have its
-// decisions so far. Any later ones are added when it returns, and until then responses have a note.
+// Renaming a declared counter keeps its contents. A node that is down delays no new rule: its records are added when it
+// returns.
 package fills

@@ -3,12 +3,12 @@ package fills
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -17,180 +17,206 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/check/countlog"
 	"github.com/risknet/risknet/internal/sys/durable"
+	"github.com/risknet/risknet/internal/sys/fault"
 	"github.com/risknet/risknet/node/base/env"
-	"github.com/risknet/risknet/node/base/owndata"
-	"github.com/risknet/risknet/risk"
-	"github.com/risknet/risknet/rules"
 )
 
-// The directory has a file ID.counter for each filled counter, in the format of check's package declared, and a manifest.
+// The directory has the count log, and the checkpoints. These are a file ID.counter for each filled counter, one with
+// the ID 0 for the table of payments, and a manifest.
 const (
-	counterSuffix = ".counter"
-	manifestName  = "filled.json"
+	logDir, checkpointDir = "log", "counters"
+	counterSuffix         = ".counter"
+	manifestName          = "manifest.json"
 
-	// A changed counter is saved every minSavePause, but with at most savedBytesPerSecond on average.
+	// A counter is saved every minSavePause, but with at most savedBytesPerSecond on average. It is saved earlier once the
+	// log has grown by a part of its size, because replaying takes longer than loading.
 	minSavePause        = 30 * time.Second
 	savedBytesPerSecond = 1 << 20
+	replayDivisor       = 8
 	sweepInterval       = time.Hour
+
+	// logMemoryDivisor gives the log a part of its size in memory, for the times that the disk takes nothing.
+	logMemoryDivisor, maxLogMemory = 16, 64 << 20
 )
 
-// manifest says which counters are filled.
 type manifest struct {
-	Filled []uint64
-	Series map[string]savedSeries
-	// SavedUntil is the time before which the saved built-in counters have all checks.
-	SavedUntil int64
-	// HasHabitSeries is missing up to v0.10.0, where a subject's series includes its habits.
-	HasHabitSeries bool
+	Filled []uint64 // nil until the node has had its rules
+	// LogSince is the time from which every payment was logged, and EmptySince that at which the counters began from
+	// nothing. It is 0 if they come from a sibling or an earlier release.
+	LogSince, EmptySince int64
+	upgrade
 }
 
 // note is saved with a counter.
-type note struct {
-	Until    map[string]int64 // by node; see counter.until
-	FilledAt int64
+type note struct{ SavedAt, FilledAt, UnloggedUntil int64 }
+
+// saved describes a checkpoint on disk. Keeper.mu guards its fields.
+type saved struct {
+	positions        countlog.Positions
+	bytes            int64
+	savedAt, sweptAt time.Time
+	isOutdated       bool // for another reason than new records
 }
 
-func (k *Keeper) pathOf(id uint64) string {
-	return filepath.Join(k.dir, fmt.Sprintf("%012x%s", id, counterSuffix))
+func (s *saved) isDue(ends countlog.Positions) bool {
+	newBytes, pause := ends.BytesAfter(s.positions), time.Since(s.savedAt)
+	isLate := pause > time.Duration(s.bytes/savedBytesPerSecond)*time.Second || newBytes > s.bytes/replayDivisor
+	return (s.isOutdated || newBytes > 0) && pause > minSavePause && isLate
 }
 
-// savedIDs returns the counters that have a file.
-func (k *Keeper) savedIDs() (ids []uint64) {
-	entries, _ := os.ReadDir(k.dir) // a missing file is filled again
+func counterName(id uint64) string { return fmt.Sprintf("%012x%s", id, counterSuffix) }
+
+func (k *Keeper) pathOf(name string) string { return filepath.Join(k.dir, checkpointDir, name) }
+
+func (k *Keeper) isSaved(id uint64) bool {
+	_, err := os.Stat(k.pathOf(counterName(id)))
+	return err == nil && k.dir != ""
+}
+
+// removeCheckpoints deletes those for which keep returns false.
+func (k *Keeper) removeCheckpoints(keep func(id uint64) bool) (err error) {
+	entries, _ := os.ReadDir(k.pathOf("")) // saving reports a missing directory
 	for _, entry := range entries {
 		name, isCounter := strings.CutSuffix(entry.Name(), counterSuffix)
-		if id, err := strconv.ParseUint(name, 16, 64); isCounter && err == nil {
-			ids = append(ids, id)
+		if id, parseErr := strconv.ParseUint(name, 16, 64); isCounter && parseErr == nil && !keep(id) {
+			err = errors.Join(err, os.Remove(k.pathOf(entry.Name())))
 		}
 	}
-	return ids
+	return err
 }
 
-func (k *Keeper) load() {
-	k.registry.Manage(k.firstStage)
-	if k.dir == "" {
-		return
+func readManifest(path string) (m manifest) {
+	if data, err := os.ReadFile(path); err != nil || json.Unmarshal(data, &m) != nil {
+		return manifest{}
 	}
-	if err := os.MkdirAll(k.dir, 0o700); err != nil {
-		k.logSaveError(err)
-	}
-	relative, _ := filepath.Rel(k.env.Config.Data, k.dir)
-	k.env.OwnData.Register(owndata.Kind{Name: "counters", Files: []string{relative}, IsAuxiliary: true, Save: k.snapshot, Restore: k.restore})
-	var m manifest
-	if data, err := os.ReadFile(filepath.Join(k.dir, manifestName)); err == nil && json.Unmarshal(data, &m) == nil {
-		k.saved, k.written, k.series = &m, data, map[string]*series{}
-		for name, saved := range m.Series {
-			if m.SavedUntil != 0 && m.SavedUntil <= saved.MergedAt {
-				saved.RepeatFrom = wholeHistory
-			}
-			k.series[name] = &series{savedSeries: saved}
-			if !m.HasHabitSeries {
-				k.series[name+rules.HabitsSuffix] = &series{savedSeries: saved}
-			}
-		}
-		k.publishSeries()
-		if m.SavedUntil != 0 {
-			k.recount.from, k.recount.isOwed = min(m.SavedUntil, k.recount.from), true // the clock may have been ahead
-		}
-	}
-	for _, id := range k.savedIDs() {
-		file, err := os.Open(k.pathOf(id))
-		if err == nil {
-			err = errors.Join(k.read(bufio.NewReader(file), id), file.Close())
-		}
-		if err != nil {
-			k.env.Log.Warn("a saved counter cannot be read, so it is copied from another of your nodes, or filled from the stored decisions", "file", k.pathOf(id), "error", err)
-		}
-	}
-	k.noteRestored()
+	return m
 }
 
-// read gives a counter saved contents. It counts from now on, and has a gap since the save.
-func (k *Keeper) read(r io.Reader, id uint64) error {
-	var n note
-	store, err := check.LoadCounter(r, &n)
-	if err != nil {
-		return err
+// openFiles opens the log and the manifest. If that fails, the counters are only in memory.
+func (k *Keeper) openFiles() {
+	var err error
+	if memory := min(k.logBytes/logMemoryDivisor, maxLogMemory); k.dir == "" {
+		k.log = countlog.New(memory)
+	} else if k.log, err = countlog.Open(filepath.Join(k.dir, logDir), memory); cmp.Or(err, os.MkdirAll(k.pathOf(""), 0o700)) != nil {
+		k.env.Log.Error("alarm", "error", fmt.Errorf("failed to open the saved velocity counters; counting starts from zero, and the counts will be lost on restart: %w", err))
+		k.log, k.dir = countlog.New(memory), ""
+	} else {
+		k.registerBackups()
+		k.manifest = readManifest(k.pathOf(manifestName))
+		k.findOldFiles()
 	}
+	if k.isOwed = k.isOwedOnDisk(); k.manifest.LogSince == 0 && k.oldFiles == nil {
+		k.manifest.EmptySince = k.now()
+		k.owe()
+	}
+	if k.wereFilled = k.manifest.Filled; k.manifest.LogSince == 0 || len(k.log.Ends()) == 0 {
+		k.manifest.LogSince = k.now()
+	}
+	k.payments.sweptAt = time.Now()
+	k.writeManifest(k.manifest)
+}
+
+func (k *Keeper) loadPayments() {
+	defer k.wakeUp()
+	defer close(k.hasPayments)
+	var checkpoint io.Reader
+	if file, err := os.Open(k.pathOf(counterName(0))); err == nil && k.dir != "" {
+		defer file.Close()
+		checkpoint = bufio.NewReader(file)
+	}
+	positions, _ := k.checker.LoadPayments(checkpoint) // the log takes the place of a damaged one
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	c := k.counters[id]
-	switch {
-	case c == nil:
-		c = &counter{DeclaredCounter: k.registry.Add(id, store)}
-		c.SetStage(check.CounterBehind)
-		k.counters[id] = c
-	case c.until == nil:
-	case n.Until[k.env.ID.String()]+2*margin < c.backupAt: // such a time lags by the margin
-		return nil // the sibling knows no more than the restored counter
-	default:
-		c.SetStage(check.CounterBehind)
-		c.isUnsaved = true
-	}
-	c.until = map[risk.ID]int64{}
-	for name, until := range n.Until {
-		if node, err := risk.ParseID(name); err == nil {
-			c.until[node] = min(until, k.now()-margin) // the clock may have been ahead
-		}
-	}
-	k.updateNodes(c)
-	c.SetStore(store)
-	k.setClocks(c)
-	k.registry.ShareMemory()
-	c.SetFilledAt(n.FilledAt)
-	c.SetCountingSince(k.now())
-	return nil
+	k.payments.positions = positions
 }
 
-func (k *Keeper) write(w io.Writer, c *counter, isSaved bool) error {
-	n := note{Until: map[string]int64{}, FilledAt: c.FilledAt()}
+func (k *Keeper) readCounter(path string, note any) *check.CounterStore {
+	file, err := os.Open(path)
+	var store *check.CounterStore
+	if err == nil {
+		defer file.Close()
+		store, err = check.LoadCounter(bufio.NewReader(file), note)
+	}
+	if err != nil {
+		k.env.Log.Warn("a saved counter cannot be read, so it is copied from another of your nodes, or filled from the stored decisions", "file", path, "error", err)
+	}
+	return store
+}
+
+// load returns nil unless the counter has a file that this process has yet to load.
+func (k *Keeper) load(c *counter) *start {
 	k.mu.Lock()
-	store := c.Store()
-	for node, until := range c.until {
-		if since, liveUntil, _ := k.live(c, node); until+margin >= since { // the replay has met live counting
-			until = max(until, liveUntil-margin)
-		}
-		n.Until[node.String()] = until
-	}
+	hasFile := c.hasFile
 	k.mu.Unlock()
-	if len(n.Until) == 0 {
-		return errNotWanted
+	if !hasFile {
+		return nil
 	}
-	return store.Write(w, n, isSaved)
+	s := &start{source: fromDisk}
+	s.store = k.readCounter(k.pathOf(counterName(c.ID)), &s.note)
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if c.hasFile = s.store != nil; !c.hasFile {
+		return nil
+	}
+	s.lacksFrom, c.unloggedUntil, c.savedAt = s.SavedAt, s.UnloggedUntil, time.Now()
+	return s
 }
 
-// save replaces the file of a counter.
+// write writes the checkpoint of a counter, or that of the payments if c is nil.
+func (k *Keeper) write(w io.Writer, c *counter) (countlog.Positions, error) {
+	if c == nil {
+		return k.velocity.WritePayments(w)
+	}
+	k.mu.Lock()
+	n := note{SavedAt: k.now(), FilledAt: c.FilledAt.Load(), UnloggedUntil: c.unloggedUntil}
+	k.mu.Unlock()
+	return k.velocity.WriteCounter(w, c.Counter, n)
+}
+
+// save replaces the file of a counter, or that of the payments if c is nil.
 func (k *Keeper) save(c *counter) {
-	if k.dir == "" || k.WriteError() != nil {
-		return
+	state, id := &k.payments, uint64(0)
+	if c != nil {
+		state, id = &c.saved, c.ID
 	}
 	k.saving.Lock()
 	defer k.saving.Unlock()
-	size, err := k.writeFile(c)
+	var positions countlog.Positions
+	size, err := int64(0), k.WriteError()
+	if k.dir != "" && err == nil {
+		size, err = k.writeFile(counterName(id), func(w io.Writer) (err error) {
+			positions, err = k.write(w, c)
+			return err
+		})
+		if !errors.Is(err, check.ErrReplaced) {
+			k.logSaveError(err)
+		}
+	}
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	c.saveAt, c.isUnsaved = time.Now().Add(max(minSavePause, time.Duration(size/savedBytesPerSecond)*time.Second)), err != nil
-	if !errors.Is(err, errNotWanted) {
-		k.logSaveError(err)
+	if state.savedAt, state.isOutdated = time.Now(), err != nil; err == nil {
+		state.positions, state.bytes = positions, size
 	}
 }
 
-func (k *Keeper) writeFile(c *counter) (size int64, err error) {
-	temp := filepath.Join(k.dir, "counter.new")
+func (k *Keeper) writeFile(name string, write func(io.Writer) error) (size int64, err error) {
+	temp := k.pathOf("counter.new")
 	file, err := os.OpenFile(temp, os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
 	if err != nil {
 		return 0, err
 	}
 	synced := &syncingWriter{file: file}
 	w := bufio.NewWriterSize(synced, syncBytes)
-	if err = errors.Join(k.write(w, c, true), w.Flush(), file.Sync(), file.Close()); err != nil {
+	if err = errors.Join(write(w), w.Flush(), file.Sync(), file.Close()); err != nil {
 		return synced.size, errors.Join(err, os.Remove(temp))
 	}
-	if err := os.Rename(temp, k.pathOf(c.ID)); err != nil {
+	fault.Point("node: velocity checkpoint written, not renamed")
+	if err := os.Rename(temp, k.pathOf(name)); err != nil {
 		return synced.size, err
 	}
-	return synced.size, durable.SyncDir(k.dir)
+	return synced.size, durable.SyncDir(k.pathOf(""))
 }
 
 // syncBytes limits the bytes between two syncs, because a large sync would stall Raft's writes.
@@ -209,89 +235,75 @@ func (w *syncingWriter) Write(data []byte) (int, error) {
 	return n, err
 }
 
+// logSaveError raises an alarm, but at most once a minute.
 func (k *Keeper) logSaveError(err error) {
-	if err != nil {
+	if err != nil && !k.isFailing.Swap(true) {
+		time.AfterFunc(time.Minute, func() { k.isFailing.Store(false) })
 		k.env.Log.Error("alarm", "error", fmt.Errorf("the velocity counters cannot be saved, so a restart would lose them: %w", err))
 	}
 }
 
 // saveManifest also deletes the files of counters that have ended.
 func (k *Keeper) saveManifest() {
-	if k.dir == "" || k.isStarting.Load() || k.WriteError() != nil {
+	if k.isStarting.Load() || k.WriteError() != nil {
 		return
 	}
 	k.saving.Lock()
 	defer k.saving.Unlock()
-	m, kept := manifest{Series: map[string]savedSeries{}, HasHabitSeries: true}, map[uint64]bool{}
+	kept := map[uint64]bool{0: true}
 	k.mu.Lock()
+	k.manifest.Filled = []uint64{}
 	for id, c := range k.counters {
-		if kept[id] = c.until != nil; c.Stage() == check.CounterReady || c.Stage() == check.CounterBehind {
-			m.Filled = append(m.Filled, id)
+		if kept[id] = c.hasFile || c.Store() != nil; c.Stage() == check.CounterReady || c.Stage() == check.CounterBehind {
+			k.manifest.Filled = append(k.manifest.Filled, id)
 		}
 	}
-	for name, s := range k.series {
-		m.Series[name] = s.savedSeries
-	}
-	m.SavedUntil = k.savedUntil()
+	slices.Sort(k.manifest.Filled)
+	m := k.manifest
 	k.mu.Unlock()
-	slices.Sort(m.Filled)
-	data, _ := json.Marshal(m) // it has only numbers and texts
-	if bytes.Equal(data, k.written) {
-		return
+	if k.writeManifest(m) {
+		k.logSaveError(k.removeCheckpoints(func(id uint64) bool { return kept[id] }))
 	}
-	err := env.WriteFile(filepath.Join(k.dir, manifestName), data)
-	for _, id := range k.savedIDs() {
-		if !kept[id] {
-			err = errors.Join(err, os.Remove(k.pathOf(id)))
-		}
+}
+
+// writeManifest reports whether it has changed the file.
+func (k *Keeper) writeManifest(m manifest) bool {
+	data, _ := json.Marshal(m) // it has only numbers
+	if k.dir == "" || bytes.Equal(data, k.written) {
+		return false
 	}
-	k.written = data // one alarm is enough
-	k.logSaveError(err)
+	err := env.WriteFile(k.pathOf(manifestName), data)
+	if k.logSaveError(err); err == nil {
+		k.written = data
+	}
+	return err == nil
 }
 
 // maintain sweeps and saves the counters that are due.
 func (k *Keeper) maintain(ctx context.Context) {
 	k.fitMemory()
+	k.maintainOne(ctx, nil, &k.payments, func() { k.velocity.SweepPayments(k.trustedNow()) })
 	for _, c := range k.list() {
-		k.mu.Lock()
-		mustSweep, maySave := time.Since(c.sweptAt) > sweepInterval && c.Stage() == check.CounterReady, time.Now().After(c.saveAt)
-		if mustSweep {
-			c.sweptAt = time.Now()
-		}
-		k.mu.Unlock()
-		if mustSweep && ctx.Err() == nil {
-			c.Store().Sweep(k.now())
-		}
-		if maySave && ctx.Err() == nil {
-			k.saveIfChanged(c)
+		if store := c.Store(); store != nil && !c.HasGap.Load() { // after a restart, its old file shows the gap again
+			k.maintainOne(ctx, c, &c.saved, func() { store.Sweep(k.now()) })
 		}
 	}
 	k.saveManifest()
-	k.endRestore()
+	k.removeOldFiles()
 }
 
-func (k *Keeper) list() []*counter {
+func (k *Keeper) maintainOne(ctx context.Context, c *counter, s *saved, sweep func()) {
 	k.mu.Lock()
-	defer k.mu.Unlock()
-	return slices.Collect(maps.Values(k.counters))
-}
-
-func (k *Keeper) saveIfChanged(c *counter) {
-	k.mu.Lock()
-	isUnsaved := c.isUnsaved
+	mustSweep := time.Since(s.sweptAt) > sweepInterval
+	if mustSweep {
+		s.sweptAt, s.isOutdated = time.Now(), true
+	}
+	isDue := s.isDue(k.log.Ends()) && (c == nil || !c.isBusy)
 	k.mu.Unlock()
-	if c.Stage() == check.CounterReady && (isUnsaved || c.Store().IsChanged()) {
+	if mustSweep && ctx.Err() == nil {
+		sweep()
+	}
+	if isDue && ctx.Err() == nil {
 		k.save(c)
 	}
-}
-
-// Flush saves all changes. Call it after the last save of the built-in counters.
-func (k *Keeper) Flush() {
-	if k == nil || k.registry == nil || k.WriteError == nil {
-		return
-	}
-	for _, c := range k.list() {
-		k.saveIfChanged(c)
-	}
-	k.saveManifest()
 }

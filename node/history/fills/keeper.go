@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/check/countlog"
 	"github.com/risknet/risknet/node/base/env"
-	"github.com/risknet/risknet/node/controls/countersync"
 	"github.com/risknet/risknet/node/history/trials"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
@@ -19,8 +19,8 @@ import (
 const (
 	stepInterval = time.Second
 	// startingInterval is short, because the node is not ready until its counters have caught up.
-	startingInterval = 50 * time.Millisecond
-	// retryPause lies between two jobs for one counter.
+	startingInterval = 20 * time.Millisecond
+	// retryPause follows a job that has failed.
 	retryPause = 2 * time.Second
 
 	day = int64(24 * time.Hour / time.Millisecond)
@@ -29,102 +29,97 @@ const (
 // Dependencies are the parts of a node that a running [Keeper] needs.
 type Dependencies struct {
 	Histories *trials.Service
-	Sync      *countersync.Keeper
 	// HasRules reports whether a starting node has the hub's and the own rule set.
 	HasRules func() bool
 	// OnFilled is called after rules have taken effect.
 	OnFilled func()
+	// OnAllowed gets a query for each payment that a sibling has allowed.
+	OnAllowed func(*check.Query)
 	// WriteError returns an error while the disk is too full for saving.
 	WriteError func() error
-	// SavedUntil returns the time before which this process has saved all built-in counts, or 0.
-	SavedUntil func() int64
 }
 
-// Keeper fills the counters of one node.
+// Keeper keeps the counters of one node.
 type Keeper struct {
 	Dependencies
 	env      *env.Env
 	checker  *check.Checker
-	registry *check.CounterRegistry // nil if the node counts nothing
-	budget   int64
+	velocity *check.VelocityCounters // nil if the node counts nothing
+	log      *countlog.Log
+	logBytes int64
 	dir      string // empty if nothing is saved
 	wake     chan struct{}
 	jobs     sync.WaitGroup
 
 	// isStarting is set until the node has its rules. Those were in force before, so they do not wait.
-	isStarting atomic.Bool
-	wasEmpty   bool      // the node started without built-in counters
-	saved      *manifest // as found at the start; nil if there was none
-	saving     sync.Mutex
-	fitting    sync.Mutex
+	isStarting  atomic.Bool
+	wereFilled  []uint64      // the counters of these rules; nil if that is not known
+	hasPayments chan struct{} // closed once the table of payments is loaded
+	isFailing   atomic.Bool   // see logSaveError
+	saving      sync.Mutex
+	fitting     sync.Mutex
 
 	mu       sync.Mutex
 	counters map[uint64]*counter
-	series   map[string]*series // nil until a node without a manifest has started
-	siblings map[risk.ID]siblingCounters
-	nodes    []risk.ID          // this one first
-	names    map[risk.ID]string // of the siblings
-	written  []byte             // the manifest on disk
-	recount  recount
+	payments saved
+	manifest manifest
+	written  []byte          // the manifest on disk
+	oldFiles *check.OldFiles // nil unless they are still to be converted
+	siblings map[risk.ID]*sibling
 
-	isRestored bool // see restoredName
+	isOwed, isOwedUnsaved bool // see owedPath
 }
 
-// counter is a declared counter. Keeper.mu guards its fields.
+// counter is a counter that a rule set needs. Keeper.mu guards its fields.
 type counter struct {
-	*check.DeclaredCounter
-	definition *rules.Counter // nil while no rule set declares it
-	rank       rank
-	until      map[risk.ID]int64 // the counter has each node's checks up to this time; nil while it is empty
-	followed   []risk.ID         // the nodes whose gap this process has closed
-	backupAt   int64             // 0 unless it was restored, and awaits a sibling's copy
-	task
+	*check.Counter
+	name string // in the set in force
+	rank rank
+	saved
+	// unloggedUntil is the time up to which it has the payments that earlier releases have checked.
+	unloggedUntil int64
 
-	excess    *excess // nil unless it was too large, and has not been filled since
-	isUnsaved bool    // its last save has failed
-	saveAt    time.Time
-	sweptAt   time.Time
+	hasFile      bool                // this process has yet to load it
+	lacksOldFile bool                // no earlier release has left its contents
+	pending      *check.CounterStore // the contents that a job is preparing
+	isBusy       bool
+	retryAt      time.Time
+	percent      atomic.Uint32
+	excess       *excess // nil unless it was too large, and has not been filled since
 }
 
-// task is the state of the job for a counter.
-type task struct {
-	isBusy  bool
-	retryAt time.Time
-	percent atomic.Uint32
-}
-
-func (t *task) isDue() bool { return !t.isBusy && !time.Now().Before(t.retryAt) }
-
-func (t *task) wasTried() bool { return !t.retryAt.IsZero() }
-
-func (t *task) end() { t.isBusy, t.retryAt = false, time.Now().Add(retryPause) }
-
-// Open loads the saved counters from dir, which may be empty. The checker must have no rules yet, and its built-in
-// counters must not be loaded.
-func Open(e *env.Env, checker *check.Checker, dir string) *Keeper {
-	k := &Keeper{env: e, checker: checker, dir: dir, wake: make(chan struct{}, 1), counters: map[uint64]*counter{}}
-	velocity := checker.VelocityCounters()
-	if velocity == nil {
+// Open opens the count log in dir, which may be empty. The checker must have no rules yet. The log takes about logBytes
+// on disk.
+func Open(e *env.Env, checker *check.Checker, dir string, logBytes int64) *Keeper {
+	k := &Keeper{
+		env: e, checker: checker, velocity: checker.VelocityCounters(), dir: dir, logBytes: logBytes,
+		wake: make(chan struct{}, 1), hasPayments: make(chan struct{}), counters: map[uint64]*counter{},
+	}
+	if k.velocity == nil {
 		return k
 	}
-	k.registry, k.budget = velocity.Declared()
-	k.wasEmpty = !velocity.IsRestoring()
 	k.isStarting.Store(true)
-	k.recount.from = k.now()
-	k.load()
-	k.publishLoss()
+	k.openFiles()
+	k.velocity.UseLog(k.log)
+	k.velocity.Registry().Manage(k.firstStage)
 	return k
 }
 
 // firstStage returns the stage of a counter that has no contents yet.
 func (k *Keeper) firstStage(id uint64) check.CounterStage {
-	if k.isStarting.Load() && (k.saved == nil || slices.Contains(k.saved.Filled, id)) {
+	if k.isStarting.Load() && (k.wereFilled == nil || slices.Contains(k.wereFilled, id)) {
 		return check.CounterBehind
 	}
 	return check.CounterFilling
 }
 
 func (k *Keeper) now() int64 { return k.env.Now().UnixMilli() }
+
+// trustedNow protects the counters from a clock that has jumped ahead.
+func (k *Keeper) trustedNow() int64 {
+	earliest, _ := k.env.TrustedTime.Bounds(k.now())
+	return earliest
+}
 
 func (k *Keeper) wakeUp() {
 	select {
@@ -135,12 +130,16 @@ func (k *Keeper) wakeUp() {
 
 // Run works until ctx is done.
 func (k *Keeper) Run(ctx context.Context) error {
-	if k.registry == nil {
+	if k.velocity == nil {
 		return nil
 	}
 	defer k.jobs.Wait()
-	k.jobs.Go(func() { k.repeat(ctx, k.pollSiblings) })
-	k.jobs.Go(func() { k.repeat(ctx, k.maintain) })
+	k.jobs.Go(func() { k.flushLog(ctx) })
+	k.jobs.Go(func() { k.repeat(ctx, k.trimLog) })
+	k.jobs.Go(func() {
+		k.loadPayments()
+		k.repeat(ctx, k.maintain)
+	})
 	for ctx.Err() == nil {
 		hasRules := !k.isStarting.Load() || k.HasRules()
 		view := k.checker.Load()
@@ -158,7 +157,7 @@ func (k *Keeper) repeat(ctx context.Context, work func(context.Context)) {
 
 func (k *Keeper) awaitChange(ctx context.Context, old *check.View) {
 	interval := stepInterval
-	if k.isStarting.Load() || k.checker.VelocityCounters().IsRecounting() {
+	if k.isStarting.Load() {
 		interval = startingInterval
 	}
 	timer := time.NewTimer(interval)
@@ -175,33 +174,30 @@ func (k *Keeper) awaitChange(ctx context.Context, old *check.View) {
 	}
 }
 
-// step follows the rules of a view, and starts the jobs that are due.
+// step follows the siblings and the rules of a view, and starts the jobs that are due.
 func (k *Keeper) step(ctx context.Context, view *check.View, hasRules bool) {
-	records, err := k.env.Siblings()
+	nodes, err := k.env.Nodes()
 	if err != nil {
 		return // an unreadable state raises an alarm elsewhere
 	}
-	programs := view.RulePrograms(k.now())
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.nodes, k.names = []risk.ID{k.env.ID}, map[risk.ID]string{}
-	for _, record := range records {
-		k.nodes, k.names[record.Node] = append(k.nodes, record.Node), record.Name
-	}
-	k.followDeclared(programs, hasRules)
+	k.followSiblings(ctx, nodes)
+	k.followRules(view.RulePrograms(k.now()), hasRules)
 	if hasRules {
-		k.followBuiltIns(programs.All())
 		k.isStarting.Store(false)
-		k.startBuiltInJobs(ctx, programs.All())
-		k.publishLoss()
 	}
+	k.endConversion()
+	k.updateOwed()
 	groups := map[int][]*counter{}
 	for _, c := range k.counters {
-		awaitsSiblings := c.backupAt != 0 && !hasRules // a restored node learns of them from the shared state
-		if from, hasGap := k.advance(c); hasGap && c.isDue() && !awaitsSiblings {
+		if store := c.Store(); store != nil {
+			store.TrustUntil(k.trustedNow())
+		}
+		c.LacksNode.Store(!c.IsBuiltIn && k.anySibling(func(s *sibling) bool { return !s.wasCurrent }))
+		if !c.isBusy && !time.Now().Before(c.retryAt) && k.needsJob(c) {
 			c.isBusy = true
-			group := lengthClass(k.now() - from)
-			groups[group] = append(groups[group], c)
+			groups[k.groupOf(c)] = append(groups[k.groupOf(c)], c)
 		}
 	}
 	for _, group := range groups {
@@ -209,14 +205,42 @@ func (k *Keeper) step(ctx context.Context, view *check.View, hasRules bool) {
 	}
 }
 
-// lengthClass keeps a short window from waiting for a long one.
-func lengthClass(millis int64) int {
-	class, _ := slices.BinarySearch([]int64{day / 8, 3 * day, 35 * day}, millis)
+// needsJob reports whether a counter can get better contents now. It also puts one in force that has caught up. The
+// caller holds k.mu.
+func (k *Keeper) needsJob(c *counter) bool {
+	switch stage := c.Stage(); {
+	case stage == check.CounterTooLarge, k.oldFiles != nil && k.isStarting.Load(): // one pass converts all
+		return false
+	case c.Store() == nil:
+		return c.hasFile || k.isConvertible(c) || stage == check.CounterFilling || !k.mustWait(c)
+	case k.offerFor(c) != nil && (c.HasGap.Load() || k.offerFor(c).counters[c.ID] > c.unloggedUntil):
+		return true
+	case c.HasGap.Load() && !k.anySibling(func(s *sibling) bool { return !s.isUp || s.isLoading }):
+		k.giveUpGap(c)
+	case stage == check.CounterBehind && k.isCaughtUp() && !k.anySibling(func(s *sibling) bool { return s.wasOld }):
+		c.SetStage(check.CounterReady)
+	}
+	return false
+}
+
+// groupOf keeps a short window from waiting for a long one, and a checkpoint from waiting for any.
+func (k *Keeper) groupOf(c *counter) int {
+	if c.hasFile || k.isConvertible(c) || k.offerFor(c) != nil {
+		return -1
+	}
+	class, _ := slices.BinarySearch([]int64{day / 8, 3 * day, 35 * day}, k.now()-firstNeeded(c.Counter.Counter, k.now()))
 	return class
 }
 
-// followDeclared adds the counters that the programs declare. If these are complete, it drops all others.
-func (k *Keeper) followDeclared(programs check.RulePrograms, areComplete bool) {
+// firstNeeded returns the time of the oldest check that matters to a counter. An earlier phase of a payment may precede
+// its window.
+func firstNeeded(c *rules.Counter, now int64) int64 {
+	return max(c.Window.Start(now), now-c.Reach()) - min(c.Window.Millis, day)
+}
+
+// followRules adds the counters that the programs need. If these are complete, it drops all others.
+func (k *Keeper) followRules(programs check.RulePrograms, areComplete bool) {
+	registry := k.velocity.Registry()
 	for _, c := range k.counters {
 		c.rank = unwanted
 	}
@@ -224,11 +248,11 @@ func (k *Keeper) followDeclared(programs check.RulePrograms, areComplete bool) {
 		for _, definition := range program.NeededFacts().Counters {
 			c := k.counters[definition.ID]
 			if c == nil {
-				c = &counter{DeclaredCounter: k.registry.Get(definition), sweptAt: time.Now()}
-				k.counters[c.ID] = c
+				c = &counter{Counter: registry.Get(definition), hasFile: k.isStarting.Load() && k.isSaved(definition.ID)}
+				c.sweptAt, k.counters[c.ID] = time.Now(), c
 			}
 			if c.rank == unwanted { // the first name is that of the set in force
-				c.definition, c.rank = definition, rankOf(programs, c.ID)
+				c.name, c.rank = definition.Name, rankOf(programs, c.ID)
 			}
 		}
 	}
@@ -237,9 +261,9 @@ func (k *Keeper) followDeclared(programs check.RulePrograms, areComplete bool) {
 	}
 	count := len(k.counters)
 	maps.DeleteFunc(k.counters, func(_ uint64, c *counter) bool { return c.rank == unwanted })
-	for id := range k.registry.All() {
-		if k.counters[id] == nil {
-			k.registry.Remove(id)
+	for _, c := range registry.All() {
+		if k.counters[c.ID] == nil {
+			registry.Remove(c)
 		}
 	}
 	for _, c := range k.counters {
@@ -250,6 +274,12 @@ func (k *Keeper) followDeclared(programs check.RulePrograms, areComplete bool) {
 	}
 }
 
+func (k *Keeper) list() []*counter {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return slices.Collect(maps.Values(k.counters))
+}
+
 // refreshRules must be called without k.mu.
 func (k *Keeper) refreshRules() {
 	k.checker.RefreshRules()
@@ -257,15 +287,41 @@ func (k *Keeper) refreshRules() {
 	k.wakeUp()
 }
 
-// IsCatchingUp reports whether a starting node still lacks payments that it can get. A rolling restart must wait for that.
-func (k *Keeper) IsCatchingUp() bool {
-	if k.registry == nil {
+// test calls a condition that needs k.mu.
+func (k *Keeper) test(condition func() bool) bool {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return condition()
+}
+
+// isCaughtUp reports whether the node has the recent payments, and the records of the siblings that answer. The caller
+// holds k.mu.
+func (k *Keeper) isCaughtUp() bool {
+	select {
+	case <-k.hasPayments:
+		return k.oldFiles == nil && !k.lacksSiblings()
+	default:
 		return false
 	}
-	for _, c := range k.registry.All() {
-		if c.Stage() == check.CounterBehind && !k.Sync.OwesCopy() {
-			return true
-		}
+}
+
+// IsCatchingUp reports whether a starting node still lacks payments that it can get. A rolling restart must wait for that,
+// or both nodes would be stale. A sibling that is down does not count.
+func (k *Keeper) IsCatchingUp() bool {
+	if k.velocity == nil {
+		return false
 	}
-	return k.checker.VelocityCounters().IsRecounting()
+	isBehind := func(c *check.Counter) bool { return c.Stage() == check.CounterBehind }
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return !k.isCaughtUp() || !k.awaitsSibling() && slices.ContainsFunc(k.velocity.Registry().All(), isBehind)
+}
+
+// AwaitPayments must precede a correction of the counters, which needs to know how its payment has counted.
+func (k *Keeper) AwaitPayments(ctx context.Context) error {
+	isRemoved := func() bool { return k.siblings == nil && !k.isStarting.Load() }
+	for k.velocity != nil && !k.test(k.isCaughtUp) && !k.test(isRemoved) && ctx.Err() == nil {
+		env.Pause(ctx, startingInterval)
+	}
+	return ctx.Err()
 }

@@ -12,7 +12,7 @@ import (
 type rank int
 
 const (
-	unwanted   rank = iota // no rule set declares it
+	unwanted   rank = iota // no rule set needs it
 	unenforced             // no rule that reads it changes the advice
 	ofHub
 	ofOwn
@@ -20,7 +20,7 @@ const (
 
 func rankOf(programs check.RulePrograms, id uint64) rank {
 	isEnforced := func(program *rules.Program) bool {
-		readsIt := func(h rules.History) bool { return h.Counter != nil && h.Counter.ID == id }
+		readsIt := func(c *rules.Counter) bool { return c.ID == id }
 		return program != nil && slices.ContainsFunc(program.RulesReading(readsIt), func(r *rules.Rule) bool { return r.Mode == rules.On })
 	}
 	switch {
@@ -46,6 +46,7 @@ const minRefillPause, maxRefillPause = day / 144, day
 // measured is a counter with its size.
 type measured struct {
 	*counter
+	store     *check.CounterStore
 	bytes     int64
 	rank      rank
 	isFilling bool
@@ -54,11 +55,11 @@ type measured struct {
 // measure returns the counters in the order in which they must give way.
 func (k *Keeper) measure() (list []measured, total int64) {
 	for _, c := range k.list() {
-		m := measured{counter: c, bytes: c.Store().Bytes(), isFilling: c.Stage() == check.CounterFilling}
 		k.mu.Lock()
-		m.rank = c.rank
+		m := measured{counter: c, store: cmp.Or(c.Store(), c.pending), rank: c.rank, isFilling: c.Stage() == check.CounterFilling}
 		k.mu.Unlock()
-		if m.bytes > 0 {
+		if m.store != nil {
+			m.bytes = m.store.Bytes()
 			list, total = append(list, m), total+m.bytes
 		}
 	}
@@ -74,40 +75,71 @@ func (k *Keeper) measure() (list []measured, total int64) {
 	return list, total
 }
 
-// fitMemory drops counters until the rest fit. A new counter never displaces one in use. The counters of own rules
-// shrink instead, and keep an upper bound of what they lose.
+// fitMemory makes the counters fit. Habits give up what exceeds their own memory. Then declared counters are dropped,
+// and a new one never displaces one in use. Built-in counters and those of own rules shrink instead, and keep an upper
+// bound of what they lose.
 func (k *Keeper) fitMemory() {
 	k.fitting.Lock()
 	defer k.fitting.Unlock()
 	list, total := k.measure()
-	if k.isStarting.Load() {
-		return
-	}
+	room, habitRoom := k.velocity.Room()
+	_, habitBytes := storesOf(list, isHabit)
 	// Leave some room, or the next payments would cause another sweep.
-	target := k.budget - k.budget/16
-	if total <= k.budget {
-		k.retryDropped(target - total)
+	target := room - room/16
+	if counts := total - habitBytes; k.isStarting.Load() {
+		return
+	} else if counts <= room && total <= room+habitRoom {
+		k.retryDropped(target - counts)
 		return
 	}
 	for _, m := range list {
-		if !m.isFilling {
-			m.Store().Sweep(k.now())
+		if m.Store() != nil {
+			m.store.Sweep(k.now())
 		}
 	}
 	list, total = k.measure()
-	for ; total > target && len(list) > 0 && (list[0].isFilling || list[0].rank < ofOwn); list = list[1:] {
-		k.drop(list[0], total)
-		if total -= list[0].bytes; list[0].isFilling && total <= k.budget {
-			return
-		}
-	}
+	habits, habitBytes := storesOf(list, isHabit)
+	total = k.dropDeclared(slices.DeleteFunc(list, isHabit), total-habitBytes, room, target)
+	check.Shrink(habits, (habitRoom+max(0, room-total))*15/16, k.now())
 	if total <= target {
 		return
 	}
-	k.env.Log.Warn("the counters of own rules have outgrown their memory, so payments near a limit get step_up; raise dynamics.bytes in node.yaml", "needed", check.BytesForDeclared(2*total))
-	for _, m := range list {
-		m.Store().Shrink(int64(float64(m.bytes)/float64(total)*float64(k.budget)*3/4), k.now())
+	list, _ = k.measure()
+	if slices.ContainsFunc(list, func(m measured) bool { return !m.IsBuiltIn && m.rank == ofOwn }) {
+		k.env.Log.Warn("the counters of own rules have outgrown their memory, so payments near a limit get step_up; raise dynamics.bytes in node.yaml", "needed", check.BytesFor(2*total))
 	}
+	shrinking, bytes := storesOf(list, func(m measured) bool { return !isHabit(m) && (m.IsBuiltIn || m.rank == ofOwn) })
+	check.Shrink(shrinking, max(room/4, room*3/4-(total-bytes)), k.now())
+}
+
+func isHabit(m measured) bool { return m.Only.IsAboutHabit() }
+
+func storesOf(list []measured, test func(measured) bool) (stores []*check.CounterStore, bytes int64) {
+	for _, m := range list {
+		if test(m) {
+			stores, bytes = append(stores, m.store), bytes+m.bytes
+		}
+	}
+	return stores, bytes
+}
+
+// dropDeclared returns the bytes that are left. The hub's counters keep half of the room, however the built-in ones grow.
+func (k *Keeper) dropDeclared(list []measured, total, room, target int64) int64 {
+	_, builtIn := storesOf(list, func(m measured) bool { return m.IsBuiltIn })
+	if total <= room {
+		return min(total, target)
+	}
+	for _, m := range list {
+		mayGo := m.isFilling || m.rank < ofHub || m.rank == ofHub && total-builtIn > room/2
+		if total <= target || m.IsBuiltIn || m.bytes == 0 || !mayGo {
+			continue
+		}
+		k.drop(m, total)
+		if total -= m.bytes; m.isFilling && total <= room {
+			return min(total, target)
+		}
+	}
+	return total
 }
 
 func (k *Keeper) drop(m measured, total int64) {
@@ -116,14 +148,14 @@ func (k *Keeper) drop(m measured, total int64) {
 	if m.isFilling {
 		whole = m.bytes * 125 / int64(max(10, m.percent.Load()))
 	}
-	needed := check.BytesForDeclared(total - m.bytes + whole)
-	m.until, m.followed, m.excess = nil, nil, &excess{bytes: whole, neededBytes: needed, droppedAt: k.now()}
+	needed := check.BytesFor(total - m.bytes + whole)
+	m.pending, m.hasFile, m.excess = nil, false, &excess{bytes: whole, neededBytes: needed, droppedAt: k.now()}
 	m.SetStage(check.CounterTooLarge)
-	m.SetFilledAt(0)
-	m.Clear()
+	m.FilledAt.Store(0)
+	m.HasGap.Store(false)
+	k.velocity.Registry().SetStore(m.Counter, nil)
 	m.percent.Store(0)
-	k.registry.ShareMemory()
-	name := m.name()
+	name := m.name
 	k.mu.Unlock()
 	// The alarm itself has no figure, because other institutions can read it.
 	k.env.Log.Warn("a declared counter does not fit into memory, so its rules are not in force; raise dynamics.bytes in node.yaml", "counter", name, "needed", needed)
@@ -139,10 +171,10 @@ func (k *Keeper) retryDropped(freeBytes int64) {
 		if c.Stage() == check.CounterFilling {
 			return
 		}
-		if c.Stage() != check.CounterTooLarge || c.rank == unwanted || !c.isDue() || freeBytes <= 0 {
+		if c.Stage() != check.CounterTooLarge || c.rank == unwanted || c.isBusy || freeBytes <= 0 {
 			continue
 		}
-		pause := min(max(c.definition.Window.Millis/8, minRefillPause), maxRefillPause)
+		pause := min(max(c.Window.Millis/8, minRefillPause), maxRefillPause)
 		mayFit := c.excess.bytes <= freeBytes || k.now()-c.excess.droppedAt >= pause
 		if mayFit && (best == nil || c.rank > best.rank) {
 			best = c

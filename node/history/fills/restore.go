@@ -1,76 +1,89 @@
 package fills
 
 import (
+	"encoding/json"
 	"errors"
 	"io"
-	"io/fs"
 	"os"
 	"path/filepath"
-	"strconv"
+	"strings"
 
-	"github.com/risknet/risknet/node/base/env"
 	"github.com/risknet/risknet/node/base/owndata"
 )
 
-// The decisions that followed a backup are lost with the node's disk, but a sibling has counted them. So a restored
-// counter is replaced by that of a sibling that has followed this node beyond the backup. Until then, a file with this
-// name has the time of the backup.
-const restoredName = "restored"
+// registerBackups must precede reading the files, because it restores them.
+func (k *Keeper) registerBackups() {
+	files := []string{filepath.Base(k.dir)}
+	k.env.OwnData.Register(owndata.Kind{Name: "habits", Files: files, Save: k.snapshot, Restore: k.restorer("")})
+	k.env.OwnData.Register(owndata.Kind{ // the declared counters in a backup of v0.10.0
+		Name: "counters", Files: []string{filepath.Join(files[0], checkpointDir)}, IsAuxiliary: true, Restore: k.restorer(oldDeclaredDir),
+		Save: func() (owndata.Snapshot, error) { return owndata.Snapshot{Count: owndata.Uncounted}, nil },
+	})
+}
 
-// snapshot has the files as they are. The backup's decisions bring them up to date.
+// snapshot has new checkpoints, so a backup needs no log.
 func (k *Keeper) snapshot() (owndata.Snapshot, error) {
-	snapshot := owndata.Snapshot{Count: owndata.Uncounted}
-	paths := []string{filepath.Join(k.dir, manifestName)}
-	for _, id := range k.savedIDs() {
-		paths = append(paths, k.pathOf(id))
-	}
-	for _, path := range paths {
-		snapshot.Streams = append(snapshot.Streams, owndata.Stream{Name: filepath.Base(path), Write: func(w io.Writer, _ uint64) error {
-			file, err := os.Open(path)
-			if err != nil {
-				return err
-			}
-			defer file.Close()
-			_, err = io.Copy(w, file)
-			return err
-		}})
-	}
-	return snapshot, nil
-}
-
-// restore takes the files that this node lacks.
-func (k *Keeper) restore(from *owndata.Restored) (isComplete bool, err error) {
-	entries, err := os.ReadDir(from.Dir)
-	for _, entry := range entries {
-		path := filepath.Join(k.dir, entry.Name())
-		if _, statErr := os.Stat(path); errors.Is(statErr, fs.ErrNotExist) {
-			err = errors.Join(err, os.Rename(filepath.Join(from.Dir, entry.Name()), path))
-		}
-	}
-	return true, errors.Join(err, env.WriteFile(filepath.Join(k.dir, restoredName), strconv.AppendInt(nil, from.MadeAtMs, 10)))
-}
-
-// noteRestored marks the loaded counters, if they come from a backup.
-func (k *Keeper) noteRestored() {
-	text, _ := os.ReadFile(filepath.Join(k.dir, restoredName)) // it is usually missing
-	backupAt, _ := strconv.ParseInt(string(text), 10, 64)
-	k.isRestored = backupAt != 0
-	for _, c := range k.counters {
-		c.backupAt = backupAt
-	}
-}
-
-// endRestore removes the file once the siblings' copies are saved.
-func (k *Keeper) endRestore() {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	for _, c := range k.counters {
-		if c.until != nil && (c.backupAt != 0 || c.isUnsaved) {
-			return
+	if k.oldFiles != nil {
+		return owndata.Snapshot{}, errors.New("the velocity counters are still being converted; try again when the node is ready")
+	}
+	data, err := json.Marshal(k.manifest)
+	snapshot := owndata.Snapshot{Count: owndata.Uncounted}
+	add := func(name string, write func(io.Writer) error) {
+		snapshot.Streams = append(snapshot.Streams, owndata.Stream{Name: name, Write: func(w io.Writer, _ uint64) error { return write(w) }})
+	}
+	add(manifestName, func(w io.Writer) error { return errorOf(w.Write(data)) })
+	add(counterName(0), func(w io.Writer) error { return errorOf(k.write(w, nil)) })
+	for id, c := range k.counters {
+		if c.Store() != nil {
+			add(counterName(id), func(w io.Writer) error { return errorOf(k.write(w, c)) })
+		} else if c.hasFile {
+			add(counterName(id), func(w io.Writer) error { return copyFile(w, k.pathOf(counterName(id))) })
 		}
 	}
-	if k.isRestored {
-		k.isRestored = false
-		_ = os.Remove(filepath.Join(k.dir, restoredName)) // if it stays, the next start copies again
+	return snapshot, err
+}
+
+func errorOf[T any](_ T, err error) error { return err }
+
+func copyFile(w io.Writer, path string) error {
+	file, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	return errorOf(io.Copy(w, file))
+}
+
+// restorer returns the function that takes the files of a backup, if the node's own counters have begun since. The log, or
+// a sibling, then adds what has followed. The files of an old release go into oldDir, and are converted.
+func (k *Keeper) restorer(oldDir string) func(*owndata.Restored) (bool, error) {
+	return func(from *owndata.Restored) (isComplete bool, err error) {
+		entries, err := os.ReadDir(from.Dir)
+		own := readManifest(k.pathOf(manifestName))
+		if err != nil || len(entries) == 0 || own.LogSince != 0 && own.EmptySince <= from.MadeAtMs {
+			return true, err
+		}
+		restored := readManifest(filepath.Join(from.Dir, manifestName))
+		for _, entry := range entries {
+			target := filepath.Join(k.dir, oldDir, entry.Name())
+			switch {
+			case entry.Name() == manifestName:
+				continue
+			case restored.LogSince != 0:
+				target = k.pathOf(entry.Name())
+			case strings.HasSuffix(target, ".velocity"):
+				target = filepath.Join(k.dir, "0-"+entry.Name()) // before the node's own
+			}
+			err = errors.Join(err, os.MkdirAll(filepath.Dir(target), 0o700), os.Rename(filepath.Join(from.Dir, entry.Name()), target))
+		}
+		if restored.LogSince != 0 { // the log lacks what was lost with the disk
+			restored.LogSince, restored.ConvertedAt = max(own.LogSince, from.MadeAtMs+1), max(restored.ConvertedAt, min(1, restored.UnloggedUntil))
+		}
+		if err == nil {
+			k.writeManifest(restored)
+		}
+		return true, err
 	}
 }

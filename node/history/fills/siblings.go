@@ -1,182 +1,180 @@
 package fills
 
 import (
-	"bufio"
 	"context"
-	"maps"
+	"errors"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
 	"slices"
 	"time"
 
-	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 
-	"github.com/risknet/risknet/api/rpcerror"
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
-	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/node/base/env"
+	"github.com/risknet/risknet/node/base/siblings"
 	"github.com/risknet/risknet/risk"
 )
 
-const (
-	// listTimeout keeps a sibling that is down from delaying an urgent rule.
-	listTimeout = time.Second
-	// maxRuleLag does the same for a sibling that lacks the rule.
-	maxRuleLag = 3 * time.Second
-	// maxSilence ends a copy that makes no progress.
-	maxSilence = 30 * time.Second
-	partBytes  = 256 << 10
-)
+// maxSilence is how long a follower waits for a response.
+const maxSilence = 5 * heartbeat
 
-// siblingCounters are the counters that a sibling counts.
-type siblingCounters struct {
-	declared map[uint64]*apiv1.SiblingCounter
-	series   []string
+// sibling is another node of the institution. Keeper.mu guards its fields.
+type sibling struct {
+	id   risk.ID
+	stop context.CancelFunc
+
+	// isAwaited is set for one that the node had at its start, until that answers. Only it can have counted payments that
+	// the node has missed.
+	isAwaited  bool
+	wasTried   bool // its first call has failed, or has brought all its records
+	wasCurrent bool // a call has brought all its records
+	wasOld     bool // it has run a release without a count log, and has not converted its counters yet
+	// isOldAccepted takes the place of wasOld once a person has ended the wait.
+	isOldAccepted bool
+
+	isUp, isLoading bool
+	counters        map[uint64]int64 // that it can copy; see apiv1.FollowCountsResponse
 }
 
-// ListCounters tells a sibling which counters this node counts.
-func (k *Keeper) ListCounters(context.Context, *apiv1.ListCountersRequest) (*apiv1.ListCountersResponse, error) {
-	response := &apiv1.ListCountersResponse{}
-	if k.registry == nil {
-		return response, nil
+// anySibling needs k.mu, like the other methods down to follow.
+func (k *Keeper) anySibling(test func(*sibling) bool) bool {
+	for _, s := range k.siblings {
+		if test(s) {
+			return true
+		}
 	}
-	for id, c := range k.registry.All() {
-		response.Counters = append(response.Counters, &apiv1.SiblingCounter{Id: id, CountingSinceMs: c.CountingSince(), Filled: isFilled(c)})
-	}
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	response.Series = slices.Collect(maps.Keys(k.series))
-	return response, nil
+	return false
 }
 
-// isFilled reports whether a counter lacks at most some recent checks.
-func isFilled(c *check.DeclaredCounter) bool {
-	return c.Stage() == check.CounterReady || c.Stage() == check.CounterBehind && c.CountingSince() != 0
-}
-
-// pollSiblings asks the siblings while something depends on them.
-func (k *Keeper) pollSiblings(ctx context.Context) {
-	k.mu.Lock()
-	isNeeded := len(k.counters) > 0 || slices.ContainsFunc(slices.Collect(maps.Values(k.series)), func(s *series) bool { return s.RepeatFrom != 0 })
-	if !isNeeded {
-		k.siblings = nil
+// followSiblings leaves k.siblings nil while the state lacks the node's own record, because it may lack the others too.
+func (k *Keeper) followSiblings(ctx context.Context, nodes []*risk.NodeRecord) {
+	if !slices.ContainsFunc(nodes, func(n *risk.NodeRecord) bool { return n.Node == k.env.ID }) {
+		return
 	}
-	k.mu.Unlock()
-	if isNeeded {
-		k.askSiblings(ctx)
-	}
-}
-
-func (k *Keeper) askSiblings(ctx context.Context) {
-	records, _ := k.env.Siblings() // an unreadable state raises an alarm elsewhere
-	ctx, cancel := context.WithTimeout(ctx, listTimeout)
-	defer cancel()
-	lists, errs := env.CallEach(k.env, records, func(conn grpc.ClientConnInterface) (*apiv1.ListCountersResponse, error) {
-		return apiv1.NewSiblingsClient(conn).ListCounters(ctx, &apiv1.ListCountersRequest{})
-	})
-	answering := map[risk.ID]siblingCounters{}
-	for i, record := range records {
-		if errs[i] != nil {
+	known := k.siblings
+	k.siblings = map[risk.ID]*sibling{}
+	for _, n := range nodes {
+		if n.Node == k.env.ID || n.Institution != k.env.Institution() {
 			continue
 		}
-		answering[record.Node] = siblingCounters{map[uint64]*apiv1.SiblingCounter{}, lists[i].Series}
-		for _, c := range lists[i].Counters {
-			answering[record.Node].declared[c.Id] = c
+		if k.siblings[n.Node] = known[n.Node]; known[n.Node] == nil {
+			s := &sibling{id: n.Node, isAwaited: known == nil, wasTried: known != nil, wasOld: known == nil && k.manifest.HasOldSibling}
+			var followCtx context.Context
+			followCtx, s.stop = context.WithCancel(ctx)
+			k.siblings[n.Node] = s
+			k.jobs.Go(func() { k.follow(followCtx, s) })
 		}
+		delete(known, n.Node)
 	}
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	k.siblings = answering
+	for _, removed := range known {
+		removed.stop()
+	}
 }
 
-// siblingsCounting returns the number of siblings that send their payments for all these series. The caller holds k.mu.
-func (k *Keeper) siblingsCounting(names ...string) (count int) {
-	for node, theirs := range k.siblings {
-		lacksOne := slices.ContainsFunc(names, func(name string) bool { return !slices.Contains(theirs.series, name) })
-		if since, _ := k.Sync.Followed(node); since != 0 && !lacksOne {
-			count++
-		}
-	}
-	return count
+// lacksSiblings reports whether a sibling has yet to send its records, or to fail.
+func (k *Keeper) lacksSiblings() bool {
+	return k.siblings == nil || k.anySibling(func(s *sibling) bool { return !s.wasTried })
 }
 
-// awaitCounting gives the siblings that answer a moment to get a new rule. It reports whether all siblings count the series.
-func (k *Keeper) awaitCounting(ctx context.Context, names []string) bool {
-	for deadline := time.Now().Add(maxRuleLag); ; {
-		k.askSiblings(ctx)
+// offerFor returns the sibling with the most complete copy of a counter, or nil if none is as complete as the node's.
+func (k *Keeper) offerFor(c *counter) (best *sibling) {
+	for _, s := range k.siblings {
+		if until, isOffered := s.counters[c.ID]; isOffered && until >= c.unloggedUntil && (best == nil || until > best.counters[c.ID]) {
+			best = s
+		}
+	}
+	return best
+}
+
+// mustWait reports whether a counter that is behind should not be filled from the decisions yet. A sibling's may reach
+// further back.
+func (k *Keeper) mustWait(c *counter) bool {
+	return k.offerFor(c) == nil && (!k.isCaughtUp() || k.awaitsSibling() || k.anySibling(func(s *sibling) bool { return s.isLoading }))
+}
+
+// awaitsSibling reports whether the counters stay behind until a sibling returns, or is upgraded.
+func (k *Keeper) awaitsSibling() bool {
+	return k.isOwed && k.anySibling(func(s *sibling) bool { return s.wasOld || s.isAwaited && s.wasTried })
+}
+
+// owedPath is a file that exists from a start without counters until the node has them. It cannot tell meanwhile how
+// much of a limit is used, so it awaits even a sibling that is down. A person ends the wait by removing the sibling, or
+// the file.
+func (k *Keeper) owedPath() string { return filepath.Join(k.env.Config.Data, "awaiting-counters") }
+
+func (k *Keeper) owe() {
+	k.isOwed = true
+	if err := env.WriteFile(k.owedPath(), nil); err != nil {
+		k.isOwedUnsaved = true
+		k.env.Log.Warn("failed to note that this node has no velocity counters yet", "error", err)
+	}
+}
+
+func (k *Keeper) isOwedOnDisk() bool {
+	_, err := os.Stat(k.owedPath())
+	return !errors.Is(err, fs.ErrNotExist) || k.isOwedUnsaved
+}
+
+// updateOwed ends the wait once no counter is behind, or a person has removed the file.
+func (k *Keeper) updateOwed() {
+	isBehind := func(c *check.Counter) bool { return c.Stage() == check.CounterBehind }
+	isNeeded := k.isStarting.Load() || k.manifest.HasOldSibling || slices.ContainsFunc(k.velocity.Registry().All(), isBehind)
+	if k.isOwed && (!isNeeded || !k.isOwedOnDisk()) {
+		k.isOwed = false
+		_ = os.Remove(k.owedPath()) // if it stays, the next start waits again
+		for _, s := range k.siblings {
+			s.wasOld, s.isOldAccepted = false, s.wasOld
+		}
+	}
+	k.manifest.HasOldSibling = k.anySibling(func(s *sibling) bool { return s.wasOld }) || k.manifest.HasOldSibling && k.siblings == nil
+	k.velocity.AwaitsSibling.Store(k.isOwed && len(k.siblings) > 0)
+}
+
+// follow counts the records of a sibling until ctx is done.
+func (k *Keeper) follow(ctx context.Context, s *sibling) {
+	for lastWarning := ""; ctx.Err() == nil; {
+		began := time.Now()
+		err := k.call(ctx, s)
+		if errors.Is(err, io.EOF) || ctx.Err() != nil {
+			continue
+		}
+		code := status.Code(err)
 		k.mu.Lock()
-		counting, answering, all := k.siblingsCounting(names...), len(k.siblings), len(k.nodes)-1
+		if s.isUp, s.isLoading, s.counters, s.wasTried = false, false, nil, true; code == codes.Unimplemented {
+			k.noteOldSibling(s)
+		} else if code == codes.FailedPrecondition { // see errNoCounters
+			s.isAwaited, s.wasOld, s.wasCurrent = false, false, true
+		}
 		k.mu.Unlock()
-		if counting == answering || time.Now().After(deadline) || !env.Pause(ctx, startingInterval) {
-			return counting >= all
+		k.wakeUp()
+		if code != codes.Unimplemented && code != codes.FailedPrecondition && !siblings.IsNoAnswer(err) && err.Error() != lastWarning {
+			lastWarning = err.Error()
+			k.env.Log.Warn("failed to copy from another node of this institution", "kind", "payments", "node", s.id, "error", err)
 		}
+		// After a pause of this process, its callers are about to return, so a long call is repeated at once.
+		env.Pause(ctx, heartbeat/2-time.Since(began))
 	}
 }
 
-// CopyCounter sends a sibling a filled counter.
-func (k *Keeper) CopyCounter(req *apiv1.CopyCounterRequest, stream grpc.ServerStreamingServer[apiv1.CopyCounterResponse]) error {
-	k.mu.Lock()
-	c := k.counters[req.Id]
-	k.mu.Unlock()
-	if c == nil || !isFilled(c.DeclaredCounter) {
-		return rpcerror.Errorf(problem.NotFound, "id: this node has not filled that counter")
-	}
-	w := bufio.NewWriterSize(partWriter{stream}, partBytes)
-	if err := k.write(w, c, false); err != nil {
-		return err
-	}
-	return w.Flush()
-}
-
-type partWriter struct {
-	stream grpc.ServerStreamingServer[apiv1.CopyCounterResponse]
-}
-
-func (w partWriter) Write(data []byte) (int, error) {
-	for part := range slices.Chunk(data, partBytes) {
-		if err := w.stream.Send(&apiv1.CopyCounterResponse{Data: slices.Clone(part)}); err != nil {
-			return 0, err
-		}
-	}
-	return len(data), nil
-}
-
-type partReader struct {
-	stream  grpc.ServerStreamingClient[apiv1.CopyCounterResponse]
-	silence *time.Timer
-	unread  []byte
-}
-
-func (r *partReader) Read(into []byte) (int, error) {
-	for len(r.unread) == 0 {
-		part, err := r.stream.Recv()
-		if err != nil {
-			return 0, err
-		}
-		r.unread = part.Data
-		r.silence.Reset(maxSilence)
-	}
-	n := copy(into, r.unread)
-	r.unread = r.unread[n:]
-	return n, nil
-}
-
-// copyFromSibling returns false if no sibling that answers has filled the counter.
-func (k *Keeper) copyFromSibling(ctx context.Context, c *counter) (isCopied bool, err error) {
-	records, err := k.env.Siblings()
-	k.mu.Lock()
-	i := slices.IndexFunc(records, func(r *risk.NodeRecord) bool { return k.siblings[r.Node].declared[c.ID].GetFilled() })
-	k.mu.Unlock()
+// dial reads the sibling's record each time, because the address may change.
+func (k *Keeper) dial(s *sibling) (apiv1.SiblingsClient, error) {
+	records, _ := k.env.Siblings()
+	i := slices.IndexFunc(records, func(n *risk.NodeRecord) bool { return n.Node == s.id })
 	if i < 0 {
-		return false, err
+		return nil, status.Error(codes.Unavailable, "the node's record cannot be read")
 	}
-	if err = k.copyFrom(ctx, records[i], c); err != nil && ctx.Err() == nil {
-		k.env.Log.Warn("failed to copy from another node of this institution", "kind", "counters", "node", records[i].Node, "error", err)
-	}
-	return err == nil, err
+	conn, err := k.env.Dial(records[i])
+	return apiv1.NewSiblingsClient(conn), err
 }
 
-func (k *Keeper) copyFrom(ctx context.Context, sibling *risk.NodeRecord, c *counter) error {
-	conn, err := k.env.Dial(sibling)
+// call returns io.EOF if the sibling has ended the call in good order.
+func (k *Keeper) call(ctx context.Context, s *sibling) error {
+	client, err := k.dial(s)
 	if err != nil {
 		return err
 	}
@@ -184,9 +182,30 @@ func (k *Keeper) copyFrom(ctx context.Context, sibling *risk.NodeRecord, c *coun
 	defer cancel()
 	silence := time.AfterFunc(maxSilence, cancel)
 	defer silence.Stop()
-	stream, err := apiv1.NewSiblingsClient(conn).CopyCounter(ctx, &apiv1.CopyCounterRequest{Id: c.ID})
-	if err != nil {
-		return err
+	stream, err := client.FollowCounts(ctx, k.Request())
+	for err == nil {
+		var resp *apiv1.FollowCountsResponse
+		if resp, err = stream.Recv(); resp.GetCurrent() {
+			k.noteCurrent(s, resp)
+		} else if err == nil {
+			silence.Stop()
+			err = k.Receive(resp)
+		}
+		silence.Reset(maxSilence)
 	}
-	return k.read(&partReader{stream: stream, silence: silence}, c.ID)
+	return err
+}
+
+func (k *Keeper) noteCurrent(s *sibling, resp *apiv1.FollowCountsResponse) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if !s.isUp || s.isLoading != resp.Loading || len(s.counters) != len(resp.Counters) {
+		defer k.wakeUp()
+	}
+	s.isAwaited, s.wasTried, s.wasCurrent = false, true, true
+	s.isUp, s.isLoading, s.counters = true, resp.Loading, resp.Counters
+	k.manifest.LogSince = max(k.manifest.LogSince, resp.UnloggedUntilMs)
+	if (s.wasOld || s.isOldAccepted) && !s.isLoading {
+		k.noteUpgradedSibling(s)
+	}
 }

@@ -21,8 +21,8 @@ func newRuleChanges(active, candidate *rules.Program) ruleChanges {
 	}
 	c := ruleChanges{added: rulesNotIn(candidate, active), removed: rulesNotIn(active, candidate)}
 	for _, p := range c.programs() {
-		for _, h := range p.Histories() {
-			c.reaches = append(c.reaches, h.Reach)
+		for _, counter := range p.Counters() {
+			c.reaches = append(c.reaches, counter.Reach())
 		}
 	}
 	slices.Sort(c.reaches)

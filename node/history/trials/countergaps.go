@@ -40,7 +40,7 @@ type counterGaps struct {
 func newCounterGaps(survey *apiv1.HistorySurvey, countFrom int64, needed *rules.NeededFacts) *counterGaps {
 	g := &counterGaps{upcoming: slices.Clone(survey.Gaps)}
 	g.extend(gapKept, survey.KeptFromMs)
-	if needed.ReadsPaid() || needed.ReadsSetbacks() {
+	if needed.Counts(rules.Paid) || needed.ReadsSetbacks() {
 		g.extend(gapKept, survey.OutcomesFromMs)
 	}
 	if survey.OldestMs != 0 && survey.OldestMs < countFrom {

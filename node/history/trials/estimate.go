@@ -29,7 +29,8 @@ func (s *Service) addEstimates(ctx context.Context, c candidate, result *apiv1.T
 	if err != nil {
 		return err
 	}
-	live, room := velocity.Declared()
+	live := velocity.Registry()
+	room, _ := velocity.Room()
 	programs := s.checker.Load().RulePrograms(s.Now().UnixMilli())
 	other, sizes := programs.Own, map[uint64]int64{}
 	if c.isOwn {
@@ -37,8 +38,8 @@ func (s *Service) addEstimates(ctx context.Context, c candidate, result *apiv1.T
 	}
 	for _, program := range (check.RulePrograms{Own: other}).All() {
 		for _, definition := range program.NeededFacts().Counters {
-			if counter := live.Find(definition.ID); counter != nil {
-				sizes[definition.ID] = counter.Store().Bytes()
+			if !definition.Only.IsAboutHabit() {
+				sizes[definition.ID] = live.BytesOf(definition.ID)
 			}
 		}
 	}
@@ -51,9 +52,7 @@ func (s *Service) addEstimates(ctx context.Context, c candidate, result *apiv1.T
 	result.CounterRoom = max(0, room)
 	for _, definition := range c.program.Set().Counters {
 		bytes := sample.Get(definition).Store().Forecast(max(1, float64(definition.Window.Millis)/float64(span)))
-		if counter := live.Find(definition.ID); counter != nil {
-			bytes = max(bytes, counter.Store().Bytes())
-		}
+		bytes = max(bytes, live.BytesOf(definition.ID))
 		result.Counters = append(result.Counters, &apiv1.CounterEstimate{Name: definition.Name, Bytes: bytes})
 		room -= bytes
 	}
@@ -83,12 +82,11 @@ func (s *Service) countSample(ctx context.Context, program *rules.Program) (samp
 		c.countIfServed(d)
 		first, last = min(first, c.paidAt), max(last, c.paidAt)
 	}
-	history.each(ctx, period, func(_ string, record *apiv1.HistoryRecord) bool {
+	history.each(ctx, period, func(record *apiv1.HistoryRecord) bool {
 		if now = record.AtMs; !checklog.IsOutcome(record.Data) {
 			c.replay.Add(record.Data, count, nil)
 		}
 		return true
 	})
-	sample, _ = checker.VelocityCounters().Declared()
-	return sample, max(minSampledSpan, last-first), ctx.Err()
+	return checker.VelocityCounters().Registry(), max(minSampledSpan, last-first), ctx.Err()
 }

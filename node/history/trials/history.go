@@ -2,7 +2,6 @@ package trials
 
 import (
 	"context"
-	"slices"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/i18n"
@@ -16,9 +15,7 @@ import (
 type mergedHistory struct {
 	archive *decisions.Archive
 	survey  *apiv1.HistorySurvey
-	// isOwnOnly leaves out the checks of other nodes, and their outcomes.
-	isOwnOnly bool
-	err       error // ends the reading
+	err     error // ends the reading
 }
 
 // surveyHistory requires a node that keeps decisions.
@@ -52,20 +49,15 @@ func (h *mergedHistory) peek(ctx context.Context, o *originHistory, to int64) *a
 		var page *apiv1.HistoryPage
 		page, h.err = h.archive.ReadHistory(o.name, &apiv1.ReadHistoryRequest{FromMs: o.next, ToMs: to, OnlyOutcomes: o.onlyOutcomes})
 		o.unread, o.next = page.GetRecords(), max(page.GetToMs(), o.next+1)
-		if h.isOwnOnly {
-			o.unread = slices.DeleteFunc(o.unread, func(r *apiv1.HistoryRecord) bool {
-				return (o.onlyOutcomes || checklog.IsOutcome(r.Data)) && !h.archive.IsOutcomeOfOwnCheck(r.Data)
-			})
-		}
 	}
 	return o.unread[0]
 }
 
 // each visits the records in a period, oldest first, until visit returns false.
-func (h *mergedHistory) each(ctx context.Context, period *apiv1.ReadHistoryRequest, visit func(origin string, record *apiv1.HistoryRecord) bool) {
+func (h *mergedHistory) each(ctx context.Context, period *apiv1.ReadHistoryRequest, visit func(record *apiv1.HistoryRecord) bool) {
 	var origins []*originHistory
-	for i, name := range h.archive.Origins() {
-		origins = append(origins, &originHistory{name: name, onlyOutcomes: period.OnlyOutcomes || h.isOwnOnly && i > 0, next: period.FromMs})
+	for _, name := range h.archive.Origins() {
+		origins = append(origins, &originHistory{name: name, onlyOutcomes: period.OnlyOutcomes, next: period.FromMs})
 	}
 	for h.err == nil {
 		var source *originHistory
@@ -75,7 +67,7 @@ func (h *mergedHistory) each(ctx context.Context, period *apiv1.ReadHistoryReque
 				source, oldest = o, record
 			}
 		}
-		if source == nil || !visit(source.name, oldest) {
+		if source == nil || !visit(oldest) {
 			return
 		}
 		source.unread = source.unread[1:]

@@ -64,7 +64,7 @@ func (s *Service) rebuildingTrial(c candidate, examples int) *Trial {
 	}
 	view := s.checker.Load()
 	trial := s.newOwnTrial(view.OwnRules().Program, c.program, examples).withView(view)
-	if !trial.changes.neededFacts().Any {
+	if len(trial.changes.neededFacts().Counters) == 0 {
 		return nil
 	}
 	return trial
@@ -141,7 +141,7 @@ func (r *rebuild) replayChecks(ctx context.Context) {
 			_ = r.trial.Add(d) // it never fails
 		}
 	}
-	r.history.each(ctx, &apiv1.ReadHistoryRequest{FromMs: r.plan.countFrom, ToMs: r.reach.ToMs}, func(_ string, record *apiv1.HistoryRecord) bool {
+	r.history.each(ctx, &apiv1.ReadHistoryRequest{FromMs: r.plan.countFrom, ToMs: r.reach.ToMs}, func(record *apiv1.HistoryRecord) bool {
 		if !r.hasTimeLeft(80) || r.trial.Full() {
 			r.reach.ToMs, r.reach.EndedEarly = max(record.AtMs, r.reach.FromMs), true
 			return false
@@ -166,7 +166,7 @@ func (r *rebuild) replayChecks(ctx context.Context) {
 func (r *rebuild) readOutcomes(ctx context.Context) {
 	r.trial.hasOldestOutcomeFirst = true
 	period := &apiv1.ReadHistoryRequest{FromMs: r.plan.tryFrom, ToMs: math.MaxInt64, OnlyOutcomes: true}
-	r.history.each(ctx, period, func(_ string, record *apiv1.HistoryRecord) bool {
+	r.history.each(ctx, period, func(record *apiv1.HistoryRecord) bool {
 		if o, institution := checklog.ReadOutcome(record.Data); o != nil && (institution == "" || institution == r.Institution()) {
 			r.trial.SeeOutcome(o)
 		}

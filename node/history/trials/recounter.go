@@ -1,6 +1,7 @@
 package trials
 
 import (
+	"slices"
 	"time"
 
 	"github.com/risknet/risknet/api/stored"
@@ -67,10 +68,13 @@ func (r *rebuild) newRecounter() *recounter {
 func (c *recounter) count(d *apiv1.Decision, facts *rules.Facts) {
 	c.load(d)
 	c.gaps.advance(d.AtMs)
-	c.gaps.noteTokenKeys(&c.query, c.needed.Parties || len(c.needed.Counters) > 0)
+	c.gaps.noteTokenKeys(&c.query, slices.ContainsFunc(c.needed.Counters, func(c *rules.Counter) bool { return c.HasDistinct || !c.IsBuiltIn }))
 	isComplete := c.checker.Recount(&c.query, &c.verdict, facts)
-	c.checks++
-	if !isComplete || c.checks%recordsPerStep == 0 && c.checker.FindMemoryShortage() != nil { // only the latter notices lost habits
+	if c.checks++; c.checks%recordsPerStep == 0 {
+		c.checker.FitMemory()
+		isComplete = isComplete && c.checker.FindMemoryShortage() == check.MemoryShortage{} // only this notices lost habits
+	}
+	if !isComplete {
 		c.gaps.extend(gapMemory, d.AtMs)
 	}
 }

@@ -98,15 +98,9 @@ func (a *Archive) reportFraud(r *outcomeReport) {
 	if a.OnReport == nil || p.IsFraud() == wasFraud {
 		return
 	}
-	changedAtMs := r.oldFinding.AtMs // tells this report from the payment's earlier ones
-	for _, o := range p.Outcomes {
-		if o.Result == outcome.DisputeWon && !wasFraud {
-			changedAtMs = max(changedAtMs, o.AtMs)
-		}
-	}
 	report := check.Report{
 		Setback:     rules.Fraud,
-		ID:          fmt.Sprint(p.First().Source.Id, "/", changedAtMs),
+		ID:          p.First().Source.Id,
 		At:          cmp.Or(r.oldFraudSinceMs, p.FraudSinceMs()),
 		IsWithdrawn: wasFraud,
 	}

@@ -29,7 +29,7 @@
 //	outcomes.go, batch.go record how payments ended
 //	assignment.go         finds the payment of an outcome; sharedids.go, if many shops use its id
 //	waiting.go            keeps an outcome whose payment may be at a sibling that is down
-//	copiedoutcomes.go     counts the outcomes that siblings have stored
+//	copiedoutcomes.go     notes the outcomes that siblings have stored
 //	unfinished.go         keeps the checks that await an outcome in memory
 //	searchperiod.go       bounds the search for the payment of an authorization
 //	findings.go           keeps findings with their payments; findingsearch.go finds them

@@ -12,6 +12,7 @@ import (
 	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/node/base/wire"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/mask"
 	"github.com/risknet/risknet/rules"
 )
 
@@ -20,7 +21,7 @@ import (
 // decisions.proto, check.proto and common.proto.
 type encoder struct {
 	data  []byte
-	texts maskCache
+	texts mask.Cache
 }
 
 // maxTextBytes is the maximum stored length of a caller's string. Longer strings are truncated,
@@ -186,8 +187,8 @@ func (e *encoder) writePayment(p *risk.Payment) {
 	e.writeNumber(3, uint64(p.Amount))
 	e.writeText(4, p.Currency)
 	e.writeText(5, p.MCC)
-	e.writeText(6, truncate(e.texts.mask(p.Channel)))
-	e.writeText(7, truncate(e.texts.mask(p.Scene)))
+	e.writeText(6, truncate(e.texts.Text(p.Channel)))
+	e.writeText(7, truncate(e.texts.Text(p.Scene)))
 	e.writeText(8, p.Country)
 	e.writeText(9, p.PayerCountry)
 	e.writeFlag(13, p.IsRefund)
@@ -210,7 +211,7 @@ func (e *encoder) writeAnswer(answer *apiv1.CheckResponse) {
 func (e *encoder) maskInputReasons(answer *apiv1.CheckResponse) {
 	for _, reason := range answer.Reasons {
 		if reason.Rule == risk.ReasonInput {
-			reason.Text, reason.TextZh = e.texts.mask(reason.Text), e.texts.mask(reason.TextZh)
+			reason.Text, reason.TextZh = e.texts.Text(reason.Text), e.texts.Text(reason.TextZh)
 		}
 	}
 }

@@ -20,10 +20,9 @@ import (
 // Options configures the logs.
 type Options struct {
 	Logger *slog.Logger
-	// Node and NodeID name the node that writes the logs.
-	Node   string
-	NodeID NodeIDPrefix
-	Keep   time.Duration // retention period
+	// Node names the node that writes the logs.
+	Node string
+	Keep time.Duration // retention period
 	// KeepAllowed is the retention period of "allow" answers. Zero means Keep.
 	KeepAllowed time.Duration
 	Bytes       int64 // disk space for all logs
@@ -61,7 +60,6 @@ type Logs struct {
 	copyLocks           *keyLocks   // by decision id; a pointer keeps Logs comparable
 	hasAllFrauds        atomic.Bool // Findings has every fraud and chargeback that Outcomes has
 
-	nodeID            NodeIDPrefix
 	news              *outcomeNews
 	unfinished        *unfinishedChecks
 	growth            *growth
@@ -73,7 +71,7 @@ type Logs struct {
 func Open(dir string, o Options) (*Logs, error) {
 	l := &Logs{keep: o.Keep, keepAllowed: cmp.Or(o.KeepAllowed, o.Keep), journal: o.Journal, copyLocks: &keyLocks{}, growth: newGrowth(&o)}
 	l.logger, l.routineFindingBytes = cmp.Or(o.Logger, slog.Default()), o.Bytes/8
-	l.nodeID, l.news = o.NodeID, &outcomeNews{node: o.Node}
+	l.news = &outcomeNews{node: o.Node}
 	l.unfinished = &unfinishedChecks{generationBytes: o.UnfinishedBytes / 2}
 	var err error
 	open := func(name string, options recordlog.Options) (log *recordlog.Log) {
@@ -108,7 +106,6 @@ func Open(dir string, o Options) (*Logs, error) {
 	if l.journal != nil {
 		l.journal.Logs = []*recordlog.Log{l.Allowed, l.Advised}
 	}
-	l.news.ownSince = l.Allowed.OwnSince()
 	l.measureGrowth()
 	return l, nil
 }

@@ -191,9 +191,9 @@ func (r *Replay) addOutcome(o *apiv1.PaymentOutcome, institution string, fetch f
 // isNeededSetback reports whether a result changes a needed counter of a payment that has passed.
 func (r *Replay) isNeededSetback(result outcome.Result) bool {
 	if result == outcome.Declined {
-		return r.needed.ReadsSetbacks() || r.needed.ReadsPaid()
+		return r.needed.Counts(rules.Declined, rules.Paid)
 	}
-	return result.IsFraud() && (r.needed.ReadsSetbacks() || r.needed.Habits || r.needed.StolenCardSigns)
+	return result.IsFraud() && r.needed.Counts(rules.Fraudulent, rules.Usual, rules.Suspicious)
 }
 
 // checkBefore returns a fetched decision, which may be nil, as it was before one of its outcomes.

@@ -1,0 +1,193 @@
+package check
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/risknet/risknet/check/internal/attempts"
+	"github.com/risknet/risknet/check/internal/counters"
+	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/payment"
+	"github.com/risknet/risknet/rules"
+)
+
+// counterUse is a subject of a counter in a check: one identifier or pair, under one token key.
+type counterUse struct {
+	key            uint64
+	turn           uint64 // the hash of its first identifier; 0 if checks need not take turns for it
+	party, standIn uint64 // for distinct; see counters.Event
+	subjects       uint32 // a bit for each subject of the query that the key has
+
+	isRead, isWritten bool
+	isOlder           bool // it is the previous use under an older token key
+	isNamed           bool // party identifies a role
+	isPayer           bool
+	isOnlyCounted     bool // its amounts are not those of its role
+}
+
+// newestEpoch selects the token by which a subject is counted.
+const newestEpoch risk.Epoch = 0
+
+func (d *counting) findOlderEpochs(q *Query) {
+	d.epochs = d.epochs[:0]
+	for i := range q.Subjects {
+		s := &q.Subjects[i]
+		for _, lookups := range q.tokensOf(i) {
+			for j := range lookups {
+				if epoch := lookups[j].Epoch; len(s.Asked) > 0 && epoch != s.Asked[0].Epoch && !slices.Contains(d.epochs, epoch) {
+					d.epochs = append(d.epochs, epoch)
+				}
+			}
+		}
+	}
+}
+
+// hashIn returns the hash of a subject under a token key. It returns 0 if there is none, or if i is negative.
+func (w *workspace) hashIn(q *Query, i int, epoch risk.Epoch) uint64 {
+	switch {
+	case i < 0 || w.countedHash(q, i) == 0:
+		return 0
+	case epoch == newestEpoch:
+		return w.countedHash(q, i)
+	}
+	return olderHash(q, i, epoch)
+}
+
+func matches(s *Subject, selector rules.Selector) bool {
+	return (selector.Role == 0 || s.Role == selector.Role) && (selector.Kind == 0 || s.Kind == selector.Kind)
+}
+
+// findOne returns the index of the subject that represents a role or a kind, or -1. With besides, which may be
+// -1, it returns the best other subject that identifies a party.
+func (w *workspace) findOne(q *Query, selector rules.Selector, besides int) int {
+	found := -1
+	rank := func(s *Subject) int { return int(s.Role)<<8 + payment.Rank(s.Role, s.Kind) }
+	for i := range q.Subjects {
+		s := &q.Subjects[i]
+		isUsable := besides < 0 || i != besides && payment.StandingOf(s.Role, s.Kind) == payment.Identifying
+		if matches(s, selector) && isUsable && w.countedHash(q, i) != 0 && (found < 0 || rank(s) < rank(&q.Subjects[found])) {
+			found = i
+		}
+	}
+	return found
+}
+
+// findParties sets w.parties.
+func (w *workspace) findParties(q *Query) {
+	for _, role := range [...]risk.Role{risk.RolePayer, risk.RolePayee} {
+		w.parties[role] = w.findOne(q, rules.Selector{Role: role}, -1)
+	}
+}
+
+// findStandIn returns the subject that would represent a role if no other identified it, or -1.
+func (w *workspace) findStandIn(q *Query, role risk.Role) int {
+	found := -1
+	for i := range q.Subjects {
+		s := &q.Subjects[i]
+		isUsable := s.Role == role && payment.StandingOf(role, s.Kind) != payment.Identifying && w.countedHash(q, i) != 0
+		if isUsable && (found < 0 || payment.Rank(role, s.Kind) < payment.Rank(role, q.Subjects[found].Kind)) {
+			found = i
+		}
+	}
+	return found
+}
+
+// addUses adds the subjects of a counter to w.counting.uses.
+func (w *workspace) addUses(q *Query, c *usedCounter) {
+	second := -1
+	if c.With != (rules.Selector{}) {
+		if second = w.findOne(q, c.With, -1); second < 0 {
+			return
+		}
+	}
+	read := rules.Selector{Role: cmp.Or(c.ReadFor, c.By.Role), Kind: c.By.Kind}
+	for i := range q.Subjects {
+		s := &q.Subjects[i]
+		use := counterUse{isRead: matches(s, read), isWritten: matches(s, c.By)}
+		if !use.isRead && !use.isWritten || w.countedHash(q, i) == 0 {
+			continue
+		}
+		share := shareAll
+		if c.By.Kind == 0 {
+			share = w.shareOfRole(q, s)
+		}
+		use.isPayer, use.isOnlyCounted = s.IsPayer(), share&shareMoney == 0
+		countsAttempts := c.IsBuiltIn && (c.Only == rules.Attempts && !c.HasDistinct || c.Only == rules.Declined)
+		if share != 0 && (countsAttempts || !use.isOnlyCounted) && (c.Only != rules.Suspicious || use.isPayer) {
+			w.addUse(q, c, use, w.partsOf(q, c, i, second), share)
+		}
+	}
+}
+
+// useParts has indexes of subjects; -1 for none.
+type useParts struct{ first, second, distinct, standIn int }
+
+func (w *workspace) partsOf(q *Query, c *usedCounter, first, second int) useParts {
+	parts, distinct := useParts{first, second, -1, -1}, c.Distinct
+	if !c.HasDistinct {
+		return parts
+	}
+	if c.IsBuiltIn { // the counterparties
+		if distinct.Role = risk.RolePayer; c.By.Role == risk.RolePayer || q.Subjects[first].IsPayer() {
+			distinct.Role = risk.RolePayee
+		}
+	}
+	if parts.distinct = w.findOne(q, distinct, -1); parts.distinct == first && distinct.Kind == 0 && !c.IsBuiltIn {
+		parts.distinct = w.findOne(q, distinct, first) // a card's payers are not the card
+	}
+	if distinct.Kind == 0 {
+		parts.standIn = w.findStandIn(q, distinct.Role)
+	}
+	return parts
+}
+
+// addUse adds an identifier under each token key. A payment counts under the newest, and a rule reads their sum.
+// Distinct identifiers cannot be added up, so they are noted under all keys, and a rule reads the maximum.
+func (w *workspace) addUse(q *Query, c *usedCounter, use counterUse, parts useParts, share roleShare) {
+	d, s, salt := &w.counting, &q.Subjects[parts.first], w.record.salt
+	if use.subjects = 1 << parts.first; parts.second >= 0 {
+		use.subjects |= 1 << parts.second
+	}
+	use.isNamed = parts.distinct >= 0 && parts.distinct != parts.standIn
+	// A payee has many checks at once, so a built-in fact makes them take turns only for a daily limit.
+	if !c.IsBuiltIn || c.Only == rules.Paid || !c.Only.IsAboutHabit() && s.Role != risk.RolePayee && s.Kind != risk.KindIP {
+		use.turn = w.countedHash(q, parts.first) ^ salt
+	}
+	for i := -1; i < len(d.epochs); i++ {
+		epoch := newestEpoch
+		if i >= 0 {
+			epoch, use.isOlder, use.isWritten = d.epochs[i], true, use.isWritten && c.HasDistinct
+		}
+		first, second := w.hashIn(q, parts.first, epoch), w.hashIn(q, parts.second, epoch)
+		if first == 0 || first == second || second == 0 && parts.second >= 0 { // a stolen card must not be familiar with itself
+			if !use.isOlder {
+				return
+			}
+			continue
+		}
+		if use.party, use.standIn = w.hashIn(q, parts.distinct, epoch), w.hashIn(q, parts.standIn, epoch); use.party == first {
+			use.party = 0
+		}
+		switch {
+		case c.IsBuiltIn:
+			use.key = builtInKey(c.Counter.Counter, w.view.counterHash(s, first)^salt, share)
+		case c.By.Role == 0: // paying and receiving are counted apart
+			use.key = counters.Key(directedHash(s, first)^salt, second)
+		default:
+			use.key = counters.Key(first^salt, second)
+		}
+		d.uses = append(d.uses, use)
+	}
+}
+
+// builtInKey derives a key from the subject under which releases up to v0.10.0 kept the same facts, in one table for all.
+func builtInKey(c *rules.Counter, hash uint64, share roleShare) uint64 {
+	const payeesOfStandIn = 0x706179656573
+	switch {
+	case c.Only.IsSetback():
+		hash = attempts.MixHashes(hash, uint64(c.Only-rules.Declined)+uint64(rules.Decline))
+	case c.HasDistinct && share&shareParties == 0:
+		hash = attempts.MixHashes(hash, payeesOfStandIn)
+	}
+	return counters.Key(hash, 0)
+}
