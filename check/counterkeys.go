@@ -26,7 +26,7 @@ type counterUse struct {
 }
 
 // newestEpoch selects the token by which a subject is counted.
-const newestEpoch risk.Epoch = 0
+const newestEpoch = ^risk.Epoch(0)
 
 func (d *counting) findOlderEpochs(q *Query) {
 	d.epochs = d.epochs[:0]

@@ -27,7 +27,7 @@ const yearly = "{by: payer, only: paid, window: year}"
 
 func newDeclaredRun(t *testing.T, source string) *declaredRun {
 	r := &declaredRun{T: t, source: source, now: time.Date(2026, 6, 1, 0, 0, 0, 0, time.UTC).UnixMilli()}
-	r.nodes[0] = r.newNode()
+	r.cluster = newCluster(t, &r.now, 1, r.newNode)
 	return r
 }
 
@@ -50,9 +50,8 @@ func (r *declaredRun) advise(q *Query) risk.Advice {
 	return q.FinalVerdict(&v).Advice
 }
 
-func (r *declaredRun) counter() *DeclaredCounter {
-	registry, _ := r.nodes[0].VelocityCounters().Declared()
-	return registry.Get(r.nodes[0].Load().Program.Set().Counters[0])
+func (r *declaredRun) counter() *Counter {
+	return r.nodes[0].VelocityCounters().Registry().Get(r.nodes[0].Load().Program.Set().Counters[0])
 }
 
 func TestDeclaredLimitIsExactUnderSimultaneousChecks(t *testing.T) {
@@ -137,8 +136,7 @@ func TestFormerVersionStandsInUntilTheCounterIsFilled(t *testing.T) {
 	r := newDeclaredRun(t, sets[0])
 	r.advise(r.transfer(1, 300))
 	node := r.nodes[0]
-	registry, _ := node.VelocityCounters().Declared()
-	registry.Manage(func(uint64) CounterStage { return CounterFilling })
+	node.VelocityCounters().Registry().Manage(func(uint64) CounterStage { return CounterFilling })
 	published := []RuleSet{{Version: 1, Text: []byte(sets[0])}}
 	for _, text := range sets[1:] {
 		published = slices.Insert(published, 0, RuleSet{Version: uint32(len(published) + 1), Text: []byte(text)})
@@ -152,7 +150,7 @@ func TestFormerVersionStandsInUntilTheCounterIsFilled(t *testing.T) {
 			t.Errorf("above the former limit: got %s", advice)
 		}
 	}
-	r.counter().SetCountingSince(r.now)
+	node.VelocityCounters().Registry().SetStore(r.counter(), NewCounterStore(r.counter().CounterShape))
 	r.counter().SetStage(CounterReady)
 	node.RefreshRules()
 	if waiting, _ := node.Load().WaitingRules(); r.advise(r.transfer(2, 401)) != risk.Deny || len(waiting) > 0 {

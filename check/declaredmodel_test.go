@@ -1,7 +1,6 @@
 package check
 
 import (
-	"bytes"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -9,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/risknet/risknet/check/countlog"
 	"github.com/risknet/risknet/internal/testkit/tier"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/risk/payment"
@@ -21,12 +21,33 @@ on_error: {pre: step_up, in: step_up, post: observe}
 rules:
   - {id: denied, phase: [pre, in], when: payment.mcc == "0001", advice: deny, reason: {en: A., zh: 甲。}}
   - {id: stopped, phase: [pre, in], when: payment.mcc == "0002", advice: step_up, reason: {en: A., zh: 甲。}}
+  - {id: built-in, phase: [pre, in], advice: deny, reason: {en: A., zh: 甲。},
+     when: payee.count_30d + payer.amount_24h + payer.paid_amount_today + card.count_7d + card.parties_7d < 0}
 counters:
+  busy: {by: payee, window: 30d}
+  recent: {by: payer, window: 24h}
+  today: {by: payer, only: paid, window: day}
+  card: {by: payer.card, window: 7d, distinct: payee.account}
 `
+
+// askBuiltIn replaces the values of a declared counter by the built-in facts that mean the same.
+func askBuiltIn(name string, facts *rules.Facts, values rules.Reading) rules.Reading {
+	payer, payee, card := &facts.ByRole[risk.RolePayer].Moves, &facts.ByRole[risk.RolePayee].Moves, &facts.ByKind[risk.KindCard].Moves
+	switch name {
+	case "busy":
+		values.Count, values.Amount = payee.Count[5], payee.Amount[5]
+	case "recent": // the count would include the device
+		values.Amount = payer.Amount[3]
+	case "today":
+		values.Count, values.Amount = payer.PaidCountToday, payer.PaidAmountToday
+	case "card":
+		values.Count, values.Amount, values.Distinct = card.Count[4], card.Amount[4], card.Parties[4]
+	}
+	return values
+}
 
 func randomCounters(rng *rand.Rand) string {
 	var text strings.Builder
-	text.WriteString("  busy: {by: payee, window: 30d}\n")
 	for i := range 16 {
 		only := []string{"attempts", "passed", "stopped", "paid"}[i%4]
 		by := pick(rng, "payer", "payee", "payer.card", "device", "[payer, payee]", "[payer, card]", "payee, read_for: payer")
@@ -49,8 +70,9 @@ type listedPayment struct {
 	amount                     int64
 	last                       *Query
 	advice                     risk.Advice
+	side                       []int // the nodes that may get its checks
 
-	hasPassed, wasStopped, isReleased, isApproved bool
+	hasPassed, wasStopped, isUsual, isReleased, isApproved bool
 }
 
 func (p *listedPayment) countsIn(c *rules.Counter) (at int64, counts bool) {
@@ -98,20 +120,18 @@ func (p *listedPayment) keys(c *rules.Counter, isRead bool) (keys []string) {
 	return keys
 }
 
-// declaredRun deals payments to two nodes, and compares what they read with the list.
+// declaredRun deals payments to three nodes, and compares what they read with the list.
 type declaredRun struct {
 	*testing.T
-	rng       *rand.Rand
-	source    string
-	now       int64
-	nodes     [2]*Checker
-	positions [2]uint64
-	list      []*listedPayment
-	byKey     map[*rules.Counter]map[string][]*listedPayment
-	history   []func(*Checker) // the stored decisions
-	starts    []int            // the index in history of each payment's first check
-	keyStage  int              // 0: one key; 1: two keys; 2: the first is closed
-	inexact   int
+	*cluster
+	rng      *rand.Rand
+	source   string
+	now      int64
+	list     []*listedPayment
+	byKey    map[*rules.Counter]map[string][]*listedPayment
+	history  []func(*Checker) // the stored decisions
+	keyStage int              // 0: one key; 1: two keys; 2: the first is closed
+	inexact  int
 }
 
 func (r *declaredRun) clock() time.Time { return time.UnixMilli(r.now) }
@@ -119,16 +139,15 @@ func (r *declaredRun) clock() time.Time { return time.UnixMilli(r.now) }
 func (r *declaredRun) newNode() *Checker {
 	c, err := New(Config{Dynamics: NewVelocityCounters(1024, 0, 256<<20), MaxAge: 1e5 * time.Hour, Now: r.clock})
 	if err == nil {
-		err = c.Reset(r.Context(), noListings{}, Batch{Version: 1, Rules: []RuleSet{{Version: 1, Text: []byte(r.source)}}})
+		err = c.Reset(r.Context(), noListings{}, Batch{Version: 1, Protocol: risk.FirstProtocolWithDuties, Rules: []RuleSet{{Version: 1, Text: []byte(r.source)}}})
 	}
 	if err != nil || c.Load().Program == nil {
 		_, why := rules.Compile([]byte(r.source))
 		r.Fatal(err, why)
 	}
 	c.MarkViewComplete(r.clock())
-	c.VelocityCounters().StartFeed()
 	for _, definition := range c.Load().Program.Set().Counters {
-		c.VelocityCounters().declared.Get(definition)
+		c.VelocityCounters().registry.Get(definition)
 	}
 	return c
 }
@@ -141,18 +160,6 @@ func (noListings) Standing(uint64, risk.Kind, risk.Token) ([]risk.ListingDetail,
 
 func (noListings) Tokens(uint64, func(risk.Kind, risk.Token, ListingChecksum) error) error {
 	return nil
-}
-
-func (r *declaredRun) exchange() {
-	for i, node := range r.nodes {
-		events, next, _ := node.VelocityCounters().StartFeed().Append(nil, r.positions[i], 1<<20)
-		r.positions[i] = next
-		for range 2 { // an event may arrive twice
-			if err := r.nodes[1-i].VelocityCounters().ApplyFeed(events, r.now, 0, func(*Query) {}); err != nil {
-				r.Fatal(err)
-			}
-		}
-	}
 }
 
 func (r *declaredRun) query(p *listedPayment, phase risk.Phase, mcc string, amount int64) *Query {
@@ -179,11 +186,13 @@ func (r *declaredRun) query(p *listedPayment, phase risk.Phase, mcc string, amou
 // check sends one check of a payment, and then updates the list.
 func (r *declaredRun) check(p *listedPayment, phase risk.Phase, amount int64) {
 	mcc := pick(r.rng, "5411", "5411", "5411", "5411", "0001", "0002")
-	q, node := r.query(p, phase, mcc, amount), r.rng.IntN(2)
+	q, node := r.query(p, phase, mcc, amount), pick(r.rng, p.side...)
 	advice := mustCheck(r.T, r.nodes[node], q).Advice
-	r.compare(q, p, false)
-	if r.rng.IntN(10) == 0 { // a hedged copy overtakes the feed
-		mustCheck(r.T, r.nodes[1-node], r.query(p, phase, mcc, amount))
+	if r.cutOff < 0 {
+		r.compare(q, p, false)
+	}
+	if other := pick(r.rng, p.side...); other != node && r.rng.IntN(6) == 0 { // a hedged copy overtakes the log
+		mustCheck(r.T, r.nodes[other], r.query(p, phase, mcc, amount))
 	}
 	r.exchange()
 	stored := r.query(p, phase, mcc, amount)
@@ -193,7 +202,7 @@ func (r *declaredRun) check(p *listedPayment, phase risk.Phase, amount int64) {
 		c.Recount(stored, &risk.Verdict{Advice: advice}, nil)
 	})
 	isDenied, isStopped := advice == risk.Deny, payment.Stops(advice)
-	switch passesAgain := p.hasPassed && !p.isReleased && !isStopped; {
+	switch passesAgain := p.isUsual && !p.isReleased && !isStopped; {
 	case p.firstAt == 0:
 		p.firstAt, p.at, p.amount, p.isReleased = r.now, r.now, amount, isDenied
 		r.add(p)
@@ -210,7 +219,7 @@ func (r *declaredRun) check(p *listedPayment, phase risk.Phase, amount int64) {
 	}
 	p.hasPassed, p.wasStopped = p.hasPassed || !isStopped, p.wasStopped || isStopped
 	if amount == p.amount {
-		p.last, p.advice = stored, advice
+		p.last, p.advice, p.isUsual = stored, advice, !isStopped
 	}
 }
 
@@ -232,7 +241,7 @@ func (r *declaredRun) end(p *listedPayment, correction Correction) {
 	q.Now, q.work = time.UnixMilli(p.firstAt), nil
 	q.Before = payment.Counted{AtMs: p.at, Amount: p.amount, IsPaid: !p.isReleased, HasPassed: p.hasPassed}
 	for range 1 + r.rng.IntN(2) {
-		r.nodes[r.rng.IntN(2)].Correct(&q, advice, correction)
+		r.nodes[pick(r.rng, p.side...)].Correct(&q, advice, correction)
 	}
 	r.exchange()
 	r.history = append(r.history, func(c *Checker) {
@@ -281,20 +290,26 @@ func (r *declaredRun) compare(q *Query, p *listedPayment, mayLackDistinct bool) 
 		if isBusy && c.Window.Calendar == "" {
 			most, _ = r.expect(c, p, start-c.Window.Millis/8)
 		}
-		isWithin := func(got, low, high int64) bool { return low <= got && got <= high }
-		ok := got.Present == want.Present && isWithin(got.Count, want.Count, most.Count) && isWithin(got.Amount, want.Amount, most.Amount)
-		if c.Only != rules.Paid {
-			ok = ok && got.Largest >= want.Largest && (isBusy || got.Largest == want.Largest && got.SinceFirst == want.SinceFirst && got.SinceLast == want.SinceLast)
-			ok = ok && (got.Distinct == want.Distinct || mayLackDistinct && got.Distinct < want.Distinct ||
-				want.Distinct > 100 && isWithin(got.Distinct, want.Distinct*7/10, want.Distinct*13/10))
-		}
-		if !ok {
-			r.Fatalf("after %d payments, %s for %+v:\ngot  %+v\nwant %+v\nmost %+v", len(r.list), c.Definition(), *p, got, want, most)
+		for kind, got := range map[string]rules.Reading{"declared": got, "built-in": askBuiltIn(c.Name, q.Facts(), got)} {
+			if !isReadingRight(c, &got, &want, &most, isBusy, mayLackDistinct) {
+				r.Fatalf("after %d payments, %s %s for %+v:\ngot  %+v\nwant %+v\nmost %+v", len(r.list), kind, c.Definition(), *p, got, want, most)
+			}
 		}
 		if got.Count != want.Count {
 			r.inexact++
 		}
 	}
+}
+
+func isReadingRight(c *rules.Counter, got, want, most *rules.Reading, isBusy, mayLackDistinct bool) bool {
+	isWithin := func(got, low, high int64) bool { return low <= got && got <= high }
+	ok := got.Present == want.Present && isWithin(got.Count, want.Count, most.Count) && isWithin(got.Amount, want.Amount, most.Amount)
+	if c.Only != rules.Paid {
+		ok = ok && got.Largest >= want.Largest && (isBusy || got.Largest == want.Largest && got.SinceFirst == want.SinceFirst && got.SinceLast == want.SinceLast)
+		ok = ok && (got.Distinct == want.Distinct || mayLackDistinct && got.Distinct < want.Distinct ||
+			want.Distinct > 100 && isWithin(got.Distinct, want.Distinct*7/10, want.Distinct*13/10))
+	}
+	return ok
 }
 
 func (r *declaredRun) newPayment() *listedPayment {
@@ -304,6 +319,9 @@ func (r *declaredRun) newPayment() *listedPayment {
 		currency: pick(r.rng, "CNY", "CNY", "CNY", "USD"), channel: pick(r.rng, "app", "pos"),
 	}
 	p.card, p.device = pick(r.rng, 0, p.payer, 1+r.rng.IntN(50)), pick(r.rng, 0, 1+p.payer/2)
+	if p.side = []int{0, 1, 2}; r.cutOff >= 0 {
+		p.side = pick(r.rng, []int{r.cutOff}, slices.Delete(p.side, r.cutOff, r.cutOff+1))
+	}
 	return p
 }
 
@@ -313,7 +331,6 @@ func (r *declaredRun) wait(seconds int) { r.now += 1000 * int64(1+r.rng.IntN(sec
 func (r *declaredRun) pay() {
 	r.wait(pick(r.rng, 5, 5, 600, 600, 6*3600, 2*3600))
 	p, amount := r.newPayment(), 1+r.rng.Int64N(100_000)
-	r.starts = append(r.starts, len(r.history))
 	r.check(p, risk.PhasePre, amount)
 	for i := range r.rng.IntN(3) {
 		r.wait(pick(r.rng, 3, 1200))
@@ -336,65 +353,66 @@ func (r *declaredRun) pay() {
 	}
 }
 
-// restart replaces a node's counters by their saved form.
-func (r *declaredRun) restart(node *Checker) {
-	registry, _ := node.VelocityCounters().Declared()
-	for _, c := range registry.All() {
-		c.Store().Sweep(r.now)
-		var file bytes.Buffer
-		err := c.Store().Write(&file, 0, true)
-		loaded, loadErr := LoadCounter(&file, new(int))
-		if err != nil || loadErr != nil {
-			r.Fatal(err, loadErr)
-		}
-		c.SetStore(loaded)
-	}
-	registry.ShareMemory()
-}
-
-// refill gives a new node the history, and the last of it twice. After a rotation it lacks the tokens of the closed
+// refill returns a new node that has counted the stored decisions. After a rotation it lacks the tokens of the closed
 // key, under which distinct identifiers are noted too.
-func (r *declaredRun) refill() {
+func (r *declaredRun) refill() *Checker {
 	end, node := r.now, r.newNode()
-	node.config.Now = func() time.Time { return time.UnixMilli(end) }
-	for _, from := range []int{0, r.starts[len(r.starts)-10]} {
-		refill, switches := node.NewCounterRefill(node.Load().Program.NeededFacts().Counters, len(r.history), r.clock)
-		for _, s := range switches {
-			s.SetCountingSince(1)
-			s.MayHaveCounted = from > 0
-		}
-		for _, record := range r.history[from:] {
-			record(refill.Checker)
-		}
-		if err := refill.Merge(); err != nil {
-			r.Fatal(err)
-		}
+	node.VelocityCounters().UseLog(countlog.New(0))
+	refill := node.NewRefill()
+	refill.config.Now = r.clock
+	for _, c := range node.neededFacts().Counters {
+		node.VelocityCounters().Registry().Get(c)
+		refill.Add(c, NewCounterStore(c.CounterShape))
+	}
+	for _, record := range r.history {
+		record(refill.Checker)
 	}
 	r.now = end
-	for range 100 {
+	r.must(refill.GoLive(r.Context(), func(*Counter, bool) bool { return true }))
+	return node
+}
+
+func (r *declaredRun) lookUp(node *Checker, mayLackDistinct bool) {
+	for range 50 {
 		p := r.newPayment()
 		q := r.query(p, risk.PhaseIn, "5411", 1)
 		q.IsLookUp = true
 		mustCheck(r.T, node, q)
-		r.compare(q, p, r.keyStage == 2)
+		r.compare(q, p, mayLackDistinct)
 	}
 }
 
-func TestDeclaredCountersAgreeWithAList(t *testing.T) {
+// disturb ends a partition, lets a node crash, and asks every node.
+func (r *declaredRun) disturb(how int) {
+	r.cutOff = -1
+	r.exchange()
+	r.interrupt(r.rng.IntN(3), how)
+	r.save(r.rng.IntN(3))
+	for _, node := range r.nodes {
+		r.lookUp(node, false)
+	}
+}
+
+// Three siblings answer the same questions from declared and from built-in counters.
+func TestBothKindsOfCounterAgreeWithAList(t *testing.T) {
 	for seed := range tier.Count(1, 12) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			rng, payments := rand.New(rand.NewPCG(uint64(seed), 160)), tier.Count(2000, 4000)
 			r := &declaredRun{T: t, rng: rng, source: declaredRules + randomCounters(rng), byKey: map[*rules.Counter]map[string][]*listedPayment{}}
 			r.now = time.Date(2026, 12, 10, 0, 0, 0, 0, time.UTC).UnixMilli()
-			r.nodes = [2]*Checker{r.newNode(), r.newNode()}
-			for _, c := range r.nodes[0].Load().Program.NeededFacts().Counters {
+			r.cluster = newCluster(t, &r.now, 3, r.newNode)
+			for _, c := range r.nodes[0].Load().Program.Set().Counters {
 				r.byKey[c] = map[string][]*listedPayment{}
 			}
-			for i := 1; i <= payments; i++ {
-				if r.pay(); i%(payments/5) == 0 {
-					r.restart(r.nodes[rng.IntN(2)])
-					r.refill()
-					r.keyStage = min(2, max(0, i/(payments/5)-2))
+			for i, step := 1, payments/10; i <= payments; i++ {
+				if r.pay(); i%step == 0 {
+					r.disturb(i / step)
+				} else if i%step == step-40 { // for days
+					r.cutOff = rng.IntN(3)
+				}
+				if i%(2*step) == 0 {
+					r.lookUp(r.refill(), r.keyStage == 2)
+					r.keyStage = min(2, max(0, i/(2*step)-2))
 				}
 			}
 			if days := (r.now - r.list[0].firstAt) / dayMillis; days < 60 || r.inexact == 0 {

@@ -6,54 +6,21 @@ import (
 	"testing"
 	"time"
 
-	"github.com/risknet/risknet/check/internal/counters"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
 )
 
-const startTime = int64(1_767_225_600_000) // on a bucket boundary of all time windows except the longest
-
-var yuan = counters.CurrencyOf("CNY")
-
-func hashKey(k Key) uint64 { return hashToken(k.Kind, &k.Token) }
-
-// paymentAt returns an allowed payment in yuan that is never taken for a retry.
-func paymentAt(k Key, at, amount int64) *counters.Payment {
-	return &counters.Payment{Subject: hashKey(k), Now: at, At: at, Amount: amount, Currency: yuan, Windows: counters.AllWindows, IsUsual: true}
-}
-
-// withID gives a payment a transaction id.
-func withID(p *counters.Payment, id int) *counters.Payment {
-	p.Key = counters.MixHashes(uint64(id), p.Subject)
-	return p
-}
-
-func readFacts(d *VelocityCounters, p *counters.Payment) (m rules.Velocity) {
-	d.store.Read(p, &m)
-	return m
-}
-
-func velocityAt(d *VelocityCounters, k Key, now, amount int64) rules.Velocity {
-	return readFacts(d, paymentAt(k, now, amount))
-}
-
-func countAllowedPayment(d *VelocityCounters, k Key, at, amount int64) {
-	d.store.Add(paymentAt(k, at, amount))
-}
-
-var windowLengths = [rules.Windows]time.Duration{time.Minute, 10 * time.Minute, time.Hour, 24 * time.Hour, 7 * 24 * time.Hour, 30 * 24 * time.Hour}
-
 // A window is exact for a subject with few payments, and up to an eighth longer for a busy one.
 func TestWindowsEndOnTime(t *testing.T) {
-	for w, length := range windowLengths {
-		for payments, extra := range map[int64]time.Duration{2: 0, 300: length / 8} {
-			d, k := NewVelocityCounters(100, 0, 0), keyNumber(1)
-			for range payments {
-				countAllowedPayment(d, k, startTime, 175)
-			}
-			for after, count := range map[time.Duration]int64{0: payments, length - time.Millisecond: payments, length + extra: 0, 100 * length: 0} {
-				m := velocityAt(d, k, startTime+after.Milliseconds(), 1)
-				if m.Count[w] != count || m.Amount[w] != count*175 {
+	for payments, eighths := range map[int64]time.Duration{2: 0, 300: 1} {
+		p := newPayers(t)
+		for range payments {
+			p.pay(1, 175, "")
+		}
+		for w, length := range windowLengths {
+			for after, count := range map[time.Duration]int64{0: payments, length - time.Millisecond: payments, length + length/8*eighths: 0, 100 * length: 0} {
+				p.clock = startTime + after.Milliseconds()
+				if m := p.facts(1); m.Count[w] != count || m.Amount[w] != count*175 {
 					t.Errorf("%s: after %v there are %d payments of %d, want %d", rules.WindowNames[w], after, m.Count[w], m.Amount[w], count)
 				}
 			}
@@ -61,95 +28,48 @@ func TestWindowsEndOnTime(t *testing.T) {
 	}
 }
 
-// The usual amounts of a subject have a mean and a standard deviation. Stopped payments do not
-// count, and each currency has its own.
-func TestStoppedPaymentsAreNotUsualAmounts(t *testing.T) {
-	d, k := NewVelocityCounters(4, 0, 0), keyNumber(1)
-	for i := range int64(10) {
-		countAllowedPayment(d, k, startTime+i, 1000+100*(i%2)) // mean 1050, deviation 52.7
-	}
-	stopped := paymentAt(k, startTime, 1_000_000)
-	stopped.IsUsual = false
-	d.store.Add(stopped)
-	m := velocityAt(d, k, startTime+20, 1050+6*131) // the deviation is raised to mean/8 = 131
-	if m.Payments != 10 || m.Mean != 1050 || m.Spread != 52 || m.Excess != 600 || m.Count[5] != 11 {
-		t.Errorf("%+v", m)
-	}
-	if m := velocityAt(d, k, startTime+20, 1000); m.Excess != 0 {
-		t.Errorf("a usual amount exceeds by %d", m.Excess)
-	}
-	abroad := paymentAt(k, startTime+30, 7)
-	abroad.Currency = counters.CurrencyOf("EUR")
-	d.store.Add(abroad)
-	if m := velocityAt(d, k, startTime+40, 1000); m.Payments != 10 || m.Mean != 1050 {
-		t.Errorf("a payment in EUR has changed the usual amounts in CNY: %+v", m)
-	}
-	if m := readFacts(d, abroad); m.Payments != 1 || m.Mean != 7 || m.Amount[0] != 7 || m.Count[0] != 12 {
-		t.Errorf("in EUR: %+v", m)
-	}
-}
-
-// A full memory forgets the oldest payments. No subject may get the counts of another.
-func TestNewPaymentReplacesTheOldest(t *testing.T) {
-	const payments = 1000
-	d := NewVelocityCounters(4, 0, 0)
-	for i := range payments {
-		countAllowedPayment(d, newPhoneKey(i), startTime+int64(i), 100)
-	}
-	remembered := d.Subjects()
-	if remembered < 100 || remembered == payments {
-		t.Fatalf("%d subjects are known", remembered)
-	}
-	for i := range payments {
-		want := int64(0)
-		if i >= payments-remembered {
-			want = 1
-		}
-		if m := velocityAt(d, newPhoneKey(i), startTime+payments, 1); m.Count[5] != want {
-			t.Fatalf("subject %d: %+v", i, m)
-		}
-	}
-}
-
-// Several goroutines count payments of one subject at once. Each payment must be counted once.
+// Each payment is checked by two goroutines, while checkpoints are written and replace the counters.
 func TestConcurrentPaymentsAreCountedOnce(t *testing.T) {
-	const paymentsPerWriter, writers = 5_000, 4
-	d, k := NewVelocityCounters(100, 0, 0), keyNumber(1)
+	const payments, writers, subjects = 5_000, 4, 10
+	p := newPayers(t)
+	node := p.nodes[0]
 	var all sync.WaitGroup
-	for range writers {
+	for writer := range writers {
 		all.Go(func() {
-			for range paymentsPerWriter {
-				countAllowedPayment(d, k, startTime, 3)
-				if m := velocityAt(d, k, startTime, 1); m.Mean > 3 {
-					t.Errorf("%+v", m)
+			for id := range payments {
+				if err := node.Check(paymentBy(2*id+writer%2, 1+id%subjects, 3), &risk.Verdict{}); err != nil {
+					t.Error(err)
 				}
 			}
 		})
 	}
+	for range 5 {
+		p.disks[0].checkpoints = p.checkpoints(0)
+		p.load(0, p.disks[0].checkpoints)
+	}
 	all.Wait()
-	m := velocityAt(d, k, startTime, 1)
-	if got := m.Count[0]; got != paymentsPerWriter*writers || m.Amount[0] != 3*m.Count[0] || m.Payments != m.Count[0] {
-		t.Errorf("%d of %d payments: %+v", got, paymentsPerWriter*writers, m)
+	p.flush(0)
+	for _, when := range []string{"at first", "after a crash"} {
+		for payer := 1; payer <= subjects; payer++ {
+			if m := p.facts(payer); m.Count[0] != 2*payments/subjects || m.Amount[5] != 3*m.Count[0] || m.Payments != m.Count[0] {
+				t.Errorf("%s, payer %d has %+v", when, payer, m)
+			}
+		}
+		p.crash(0)
 	}
 }
 
-// If several checks add the same new subject at once, it must be known only once.
-func TestNewSubjectIsKnownOnce(t *testing.T) {
-	const rounds, writers = 3_000, 4
-	for round := range rounds {
-		d, k := NewVelocityCounters(4, 0, 0), keyNumber(round)
-		start := make(chan struct{})
-		var all sync.WaitGroup
-		for range writers {
-			all.Go(func() {
-				<-start
-				countAllowedPayment(d, k, startTime, 3)
-			})
-		}
-		close(start)
-		all.Wait()
-		if got := velocityAt(d, k, startTime, 1).Count[0]; got != writers || d.Subjects() > 1 {
-			t.Fatalf("round %d: %d of %d payments, %d subjects", round, got, writers, d.Subjects())
+func TestRetryAfterARestartIsNotCounted(t *testing.T) {
+	for elapsed, want := range map[int64]int64{1000: 1, 120_000: 1, dayMillis + 60_000: 2} {
+		for how := range 2 {
+			p := newPayers(t)
+			q := p.pay(1, 100, "")
+			p.flush(0)
+			p.clock += elapsed
+			p.interrupt(0, how)
+			if p.repeat(q, ""); p.facts(1).Count[4] != want {
+				t.Errorf("after %d ms: got %+v, want %d payments", elapsed, p.facts(1), want)
+			}
 		}
 	}
 }
@@ -240,7 +160,7 @@ func TestAllSubjectsOfARoleAreCounted(t *testing.T) {
 }
 
 func TestChecksWithVelocityCountersAllocateNothing(t *testing.T) {
-	c := newChecker(t, newTestSource(), 0, Config{Dynamics: newTrackedCounters(1000), MaxAge: time.Hour})
+	c := newChecker(t, newTestSource(), 0, Config{Dynamics: newLoggedCounters(1000, 0), MaxAge: time.Hour})
 	c.ApplyBatch(Batch{Version: 1, Rules: []RuleSet{{Version: 1, Text: []byte(velocityRules)}}})
 	q, v := queryFor(keysFrom(0, 6)...), &risk.Verdict{}
 	q.Subjects[0].Role = risk.RolePayer
@@ -256,18 +176,11 @@ func TestChecksWithVelocityCountersAllocateNothing(t *testing.T) {
 	}
 }
 
-// newTrackedCounters returns a VelocityCounters that records changes, as in a node.
-func newTrackedCounters(subjects int) *VelocityCounters {
-	d := NewVelocityCounters(subjects, 0, 0)
-	d.TrackChanges()
-	return d
-}
-
 func BenchmarkVelocityCounters(b *testing.B) {
 	for _, bench := range []struct {
 		name, id string
 		dynamics *VelocityCounters
-	}{{"without", "", nil}, {"with", "", newTrackedCounters(32_768)}, {"identified", "T-20261222-00000001", newTrackedCounters(32_768)}} {
+	}{{"without", "", nil}, {"with", "", newLoggedCounters(32_768, 0)}, {"identified", "T-20261222-00000001", newLoggedCounters(32_768, 0)}} {
 		b.Run(bench.name, func(b *testing.B) {
 			c := newChecker(b, newTestSource(), 0, Config{Dynamics: bench.dynamics, MaxAge: time.Hour})
 			c.ApplyBatch(Batch{Version: 1, Rules: []RuleSet{{Version: 1, Text: []byte(velocityRules)}}})
@@ -277,7 +190,9 @@ func BenchmarkVelocityCounters(b *testing.B) {
 			b.ReportAllocs()
 			for b.Loop() {
 				q.Payment.Amount++ // a new amount, so that the check is not treated as a retry
-				_ = c.Check(q, v)
+				if _ = c.Check(q, v); bench.dynamics != nil && q.Payment.Amount%10_000 == 0 {
+					bench.dynamics.trimLog()
+				}
 			}
 		})
 	}

@@ -1,166 +1,115 @@
 package check
 
 import (
-	"fmt"
-	"math/rand/v2"
-	"sync"
 	"testing"
 	"time"
-
-	"github.com/risknet/risknet/risk"
-	"github.com/risknet/risknet/rules"
 )
 
-// newCountersWithHabits returns a VelocityCounters with memory for the counts of slots subjects, and for
-// the given number of further habits.
-func newCountersWithHabits(slots, habits int) *VelocityCounters {
-	d := NewVelocityCounters(slots, 0, 0)
-	d.SetMaxHabits(habits)
-	d.TrackChanges()
-	return d
+// The usual amounts of a subject have a mean and a standard deviation. Stopped payments do not
+// count, and each currency has its own.
+func TestStoppedPaymentsAreNotUsualAmounts(t *testing.T) {
+	p := newPayers(t)
+	for i := range int64(10) {
+		p.pay(1, 1000+100*(i%2), "") // mean 1050, deviation 52.7
+	}
+	p.pay(1, 1_000_000, largeMCC)
+	m := p.read(1, 1050+6*131, "CNY") // the deviation is raised to mean/8 = 131
+	if m.Payments != 10 || m.Mean != 1050 || m.Spread != 52 || m.Excess != 600 || m.Count[5] != 11 {
+		t.Errorf("%+v", m)
+	}
+	if m := p.read(1, 1000, "CNY"); m.Excess != 0 {
+		t.Errorf("a usual amount exceeds by %d", m.Excess)
+	}
+	abroad := paymentBy(100, 1, 7)
+	abroad.Payment.Currency = "EUR"
+	p.repeat(abroad, "")
+	if m := p.facts(1); m.Payments != 10 || m.Mean != 1050 {
+		t.Errorf("a payment in EUR has changed the usual amounts in CNY: %+v", m)
+	}
+	if m := p.read(1, 1, "EUR"); m.Payments != 1 || m.Mean != 7 || m.Amount[0] != 7 || m.Count[0] != 12 {
+		t.Errorf("in EUR: %+v", m)
+	}
 }
 
-func TestUsualAmountsSurviveEviction(t *testing.T) {
-	now, d := startTime, newCountersWithHabits(4, 1000)
-	for range 12 {
-		now += 7 * 24 * time.Hour.Milliseconds() / 12
-		countAllowedPayment(d, newPhoneKey(0), now, 10_000)
-		for other := 1; other <= 200; other++ {
-			countAllowedPayment(d, newPhoneKey(other), now+int64(other), 1)
+func TestUsualAmountsFollowLatestAnswer(t *testing.T) {
+	p := newPayers(t)
+	p.pay(1, 100, "")
+	p.pay(1, 100, "")
+	p.repeat(p.pay(1, 9000, ""), largeMCC)
+	if m := p.facts(1); m.Payments != 2 || m.Mean != 100 || m.Count[0] != 3 {
+		t.Errorf("the usual amounts include a stopped payment: %+v", m)
+	}
+	p.repeat(p.pay(1, 400, largeMCC), "")
+	if m := p.facts(1); m.Payments != 3 || m.Mean != 200 || m.Count[0] != 4 {
+		t.Errorf("the usual amounts lack a payment that was allowed: %+v", m)
+	}
+}
+
+func TestFraudLeavesTheUsualAmounts(t *testing.T) {
+	for _, delay := range []int64{1, 40 * dayMillis} {
+		p := newPayers(t)
+		var fraud *Query
+		for _, amount := range []int64{900, 1000, 1100, 5000} {
+			fraud = p.pay(1, amount, "")
 		}
-		d.GrowHabits()
+		unknown, inDollars := paymentBy(100, 1, 7000), paymentBy(101, 1, 5000)
+		unknown.Now, inDollars.Now, inDollars.Payment.Currency = fraud.Now, fraud.Now, "USD"
+		p.clock += delay
+		for _, step := range []struct {
+			name                string
+			q                   *Query
+			correction          Correction
+			wantCount, wantMean int64
+		}{
+			{"a fraud that this node has not counted", unknown, Fraud, 4, 2000},
+			{"a fraud in another currency", inDollars, Fraud, 4, 2000},
+			{"a fraud", fraud, Fraud, 3, 1000},
+			{"the same again", fraud, Fraud, 3, 1000},
+			{"its withdrawal", fraud, NotFraud, 4, 2000},
+		} {
+			p.correct(step.q, step.correction)
+			if m := p.facts(1); m.Payments != step.wantCount || m.Mean != step.wantMean {
+				t.Errorf("after %d ms, %s: got %d amounts with mean %d, want %d with mean %d", delay, step.name, m.Payments, m.Mean, step.wantCount, step.wantMean)
+			}
+		}
 	}
-	velocity := velocityAt(d, newPhoneKey(0), now+1000, 100_000)
-	// Excess is how far the amount is above the mean, in hundredths of a standard deviation.
-	if velocity.Payments != 12 || velocity.Mean != 10_000 || velocity.Excess < 1000 {
-		t.Errorf("got %+v, want 12 payments, mean 10000 and an excess of at least 1000", velocity)
+}
+
+func TestIdleHabitsAreDeleted(t *testing.T) {
+	p := newPayers(t)
+	for range 3 {
+		p.pay(1, 100, "")
+		p.pay(2, 100, "")
 	}
-	if velocity.Count != [rules.Windows]int64{} {
-		t.Errorf("evicted subject: got counts %v, want zeros", velocity.Count)
+	if p.clock += IdleMillis - 1; p.facts(1).Payments != 3 {
+		t.Errorf("just before expiry: got %+v", p.facts(1))
 	}
-	if velocity := velocityAt(d, newPhoneKey(0), now+IdleMillis+time.Hour.Milliseconds(), 100_000); velocity.Payments != 0 {
-		t.Errorf("after half a year idle: got %d remembered payments, want 0", velocity.Payments)
+	p.clock += 2 * time.Minute.Milliseconds()
+	p.pay(2, 500, "")
+	if first, second := p.facts(1).Payments, p.facts(2).Payments; first != 0 || second != 1 {
+		t.Errorf("after expiry: got %d and %d payments, want 0 and 1", first, second)
+	}
+	if p.restart(0); p.nodes[0].Stats().Seen != 1 {
+		t.Errorf("%d subjects were saved, want 1", p.nodes[0].Stats().Seen)
 	}
 }
 
 // One-time visitors must not evict a regular customer.
-func TestFrequentSubjectStaysInAFullTable(t *testing.T) {
-	now, d := startTime, newCountersWithHabits(4, 200)
-	for i := range 10 {
-		countAllowedPayment(d, newPhoneKey(0), now+int64(i), 10_000)
+func TestFrequentSubjectKeepsItsHabitInAFullMemory(t *testing.T) {
+	now := startTime
+	c := newCountingChecker(t, NewVelocityCounters(4, 0, 0), oneLimit("payer.excess > 400", "step_up"), &now)
+	for id := range 10 {
+		mustCheck(t, c, paymentBy(-2-id, 1, 10_000))
 	}
-	for other := 1; other < 20_000; other++ {
-		now += 20 * 24 * time.Hour.Milliseconds() / 20_000
-		countAllowedPayment(d, newPhoneKey(other), now, 1)
-	}
-	if velocity := velocityAt(d, newPhoneKey(0), now, 10_000); velocity.Payments != 10 {
-		t.Errorf("after 20 days: got %d remembered payments, want 10", velocity.Payments)
-	}
-}
-
-func TestUsualAmountsAreRestoredAfterRestart(t *testing.T) {
-	now, d, saved := startTime, newCountersWithHabits(8, 5000), &savedPortions{}
-	rng := rand.New(rand.NewPCG(1, 2))
-	for range 5000 {
-		now += rng.Int64N(60_000)
-		countAllowedPayment(d, newPhoneKey(rng.IntN(300)), now, 100+rng.Int64N(100))
-		d.GrowHabits()
-		if rng.IntN(100) == 0 {
-			saved.save(d, now, rng.IntN(10) == 0)
+	const visitors = 50_000
+	for id := range visitors {
+		now += 20 * dayMillis / visitors
+		if mustCheck(t, c, paymentBy(id, 2+id, 1)); id%1000 == 0 {
+			c.FitMemory()
 		}
 	}
-	saved.save(d, now, false)
-
-	restarted := newCountersWithHabits(8, 5000)
-	r := restarted.Restore(now)
-	for i := len(saved.portions) - 1; i >= 0; i-- {
-		if err := r.Add(saved.portions[i], saved.savedAt[i]); err != nil {
-			t.Fatal(err)
-		}
-	}
-	r.Done()
-	for i := range 300 {
-		want, got := velocityAt(d, newPhoneKey(i), now, 500), velocityAt(restarted, newPhoneKey(i), now, 500)
-		if got.Payments != want.Payments || got.Mean != want.Mean || got.Spread != want.Spread || got.Payments == 0 {
-			t.Errorf("subject %d: got %+v after the restart, want %+v", i, got, want)
-		}
-	}
-}
-
-func TestUsualAmountsSurviveTableGrowth(t *testing.T) {
-	const workers, subjects, payments = 4, 100, 20_000
-	d := newCountersWithHabits(256, 100_000)
-	var wg sync.WaitGroup
-	for worker := range workers {
-		wg.Go(func() {
-			for i := range payments {
-				k := newPhoneKey(worker*subjects + i%subjects)
-				countAllowedPayment(d, k, startTime+int64(i), int64(1000*(worker+1)))
-				if velocity := velocityAt(d, k, startTime+int64(i), 1); velocity.Payments > 0 && velocity.Mean != int64(1000*(worker+1)) {
-					t.Errorf("got mean %d, want the amount that all payments had", velocity.Mean)
-					return
-				}
-				if i%100 == 0 {
-					d.GrowHabits()
-				}
-			}
-		})
-	}
-	wg.Wait()
-	remembered := int64(0)
-	for i := range workers * subjects {
-		remembered += velocityAt(d, newPhoneKey(i), startTime+payments, 1).Payments
-	}
-	if remembered != workers*payments {
-		t.Errorf("%d of %d payments are remembered", remembered, workers*payments)
-	}
-}
-
-func TestFindMemoryShortage(t *testing.T) {
-	for _, c := range []struct {
-		name, rule string
-		habits     int
-		want       bool
-	}{
-		{"a rule that counts over a day, with memory for about 80 seconds", "payer.count_24h > 5", 10_000, true},
-		{"a rule that counts over a minute, with memory for about 80 seconds", "payer.count_1m > 5", 10_000, false},
-		{"a rule about usual amounts, with a large enough habit table", "payer.excess > 400", 10_000, false},
-		{"a rule about usual amounts, without a habit table", "payer.excess > 400", 0, true},
-	} {
-		t.Run(c.name, func(t *testing.T) {
-			now, d := startTime, NewVelocityCounters(16, 0, 0)
-			if c.habits > 0 {
-				d.SetMaxHabits(c.habits)
-			}
-			checker := newChecker(t, newTestSource(), 0, Config{Dynamics: d, Now: func() time.Time { return time.UnixMilli(now) }, MaxAge: time.Hour})
-			checker.ApplyBatch(Batch{Version: 1, Rules: []RuleSet{{Version: 1, Text: []byte("name: one\non_error: {pre: step_up, in: step_up, post: observe}\nrules:\n  - {id: one, phase: in, when: " + c.rule + ", advice: step_up, reason: {en: One., zh: 一。}}\n")}}})
-			for i := range 2000 {
-				now += 200
-				countAllowedPayment(d, newPhoneKey(i), now, 100)
-				d.GrowHabits()
-			}
-			if shortage := checker.FindMemoryShortage(); (shortage != nil) != c.want {
-				t.Errorf("got shortage %v, want the opposite outcome", shortage)
-			}
-		})
-	}
-}
-
-func TestRulesAboutHabitsKeepNoPaymentsAtEitherNode(t *testing.T) {
-	const source = `name: habits
-on_error: {pre: step_up, in: step_up, post: observe}
-rules: [{id: known, phase: in, when: payer.habit_payments >= 2, advice: deny, reason: {en: A., zh: 甲。}}]
-`
-	r := &declaredRun{T: t, source: source, now: startTime}
-	r.nodes = [2]*Checker{r.newNode(), r.newNode()}
-	for i, want := range []risk.Advice{risk.Allow, risk.Allow, risk.Deny} {
-		p := &listedPayment{id: fmt.Sprint("T-", i), payer: 1, payee: 2, currency: "CNY"}
-		if got := mustCheck(t, r.nodes[i%2], r.query(p, risk.PhaseIn, "5411", 100)).Advice; got != want {
-			t.Errorf("payment %d: got %v, want %v", i, got, want)
-		}
-		r.exchange()
-	}
-	if lists := r.nodes[0].Stats().Seen + r.nodes[1].Stats().Seen; lists != 0 {
-		t.Errorf("the nodes have %d lists of payments", lists)
+	shortage := c.FindMemoryShortage()
+	if m := velocityOf(t, c, paymentBy(0, 1, 1).Subjects[0]); m.Payments != 10 || shortage.LacksCounts || shortage.Habits == 0 || shortage.Habits > 21*24*time.Hour {
+		t.Errorf("after 20 days: got %d remembered payments, and the shortage %+v", m.Payments, shortage)
 	}
 }

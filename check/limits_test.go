@@ -1,7 +1,6 @@
 package check
 
 import (
-	"fmt"
 	"math/rand/v2"
 	"testing"
 	"time"
@@ -20,27 +19,9 @@ func velocityOf(t *testing.T, c *Checker, s Subject) rules.Velocity {
 	return q.Facts().ByRole[s.Role].Moves
 }
 
-// restart replaces a node by one that has loaded its saved counters. Its feed is lost.
-func (p *pair) restart(i int) {
-	var saved savedPortions
-	p.nodes[i].VelocityCounters().TrackChanges()
-	saved.save(p.nodes[i].VelocityCounters(), *p.now, true)
-	p.start(i)
-	saved.load(p.t, p.nodes[i].VelocityCounters(), *p.now)
-}
-
-// deliver passes a few of a node's new events to the other node.
-func (p *pair) deliver(from, maxBytes int) {
-	var events []byte
-	events, p.positions[from], _ = p.feed(from).Append(nil, p.positions[from], maxBytes)
-	if err := p.nodes[1-from].VelocityCounters().ApplyFeed(events, *p.now, 0, func(*Query) {}); err != nil {
-		p.t.Fatal(err)
-	}
-}
-
-// shuffleOrder checks one order at both nodes, and reports outcomes, while the feeds lag behind. It returns whether
+// shuffleOrder checks one order at both nodes, and reports outcomes, while the logs lag behind. It returns whether
 // the order was approved. Otherwise it ends as declined.
-func (p *pair) shuffleOrder(random *rand.Rand, order *Query) (isApproved bool) {
+func (p *cluster) shuffleOrder(random *rand.Rand, order *Query) (isApproved bool) {
 	var reports []func(Correction)
 	for range 12 {
 		*p.now += 3
@@ -55,11 +36,11 @@ func (p *pair) shuffleOrder(random *rand.Rand, order *Query) (isApproved bool) {
 				reports = append(reports, func(c Correction) { p.nodes[node].Correct(q, advice, c) })
 			}
 		case step < 6:
-			correction := []Correction{Approved, NotDeclined, Declined, Declined, Unverified}[random.IntN(5)]
+			correction := []Correction{Approved, NotDeclined, Declined, Declined, Declined}[random.IntN(5)]
 			reports[random.IntN(len(reports))](correction)
 			isApproved = isApproved || correction == Approved || correction == NotDeclined
 		default:
-			p.deliver(node, random.IntN(500))
+			p.deliver(node, 1-node, random.IntN(4))
 		}
 	}
 	p.exchange()
@@ -70,7 +51,7 @@ func (p *pair) shuffleOrder(random *rand.Rand, order *Query) (isApproved bool) {
 	return isApproved
 }
 
-// Each seed has its own payer, whose payments are listed. The merchant soon has buckets.
+// Each seed has its own payer, whose payments are listed. The merchant is soon busy.
 func TestEveryApprovalCountsOnceInAnyOrder(t *testing.T) {
 	now, merchant := startTime, numberedSubject(risk.KindMerchant, risk.RolePayee, 1)
 	p := newPair(t, &now)
@@ -99,15 +80,14 @@ func TestEveryApprovalCountsOnceInAnyOrder(t *testing.T) {
 
 // A node can get a failed identity check for a payment that its sibling has checked.
 func TestAFailureAtTheSiblingReleasesOnlyItsOwnAmount(t *testing.T) {
-	for name, fail := range map[string]func(p *pair, report func()){
-		"before the check arrives": func(_ *pair, report func()) { report() },
-		"again after a crash": func(p *pair, report func()) {
+	for name, fail := range map[string]func(p *cluster, report func()){
+		"before the check arrives": func(_ *cluster, report func()) { report() },
+		"again after a crash": func(p *cluster, report func()) {
 			p.exchange()
 			report()
 			mustCheck(t, p.nodes[1], newPayment(200, numberedSubject(risk.KindCard, risk.RolePayer, 1)))
 			p.exchange()
-			p.start(1)
-			p.positions[0] = 0
+			p.wipe(1)
 			p.exchange()
 			p.copyTo(1)
 			report()
@@ -122,7 +102,7 @@ func TestAFailureAtTheSiblingReleasesOnlyItsOwnAmount(t *testing.T) {
 		q := newPayment(0, payer)
 		q.Now = time.UnixMilli(now)
 		advice := mustCheck(t, p.nodes[0], q).Advice
-		fail(p, func() { p.nodes[1].Correct(q, advice, Unverified) })
+		fail(p, func() { p.nodes[1].Correct(q, advice, Declined) })
 		mustCheck(t, p.nodes[0], newPayment(200, payer))
 		p.exchange()
 		for node, c := range p.nodes {
@@ -134,7 +114,7 @@ func TestAFailureAtTheSiblingReleasesOnlyItsOwnAmount(t *testing.T) {
 }
 
 func TestApprovalOutlastsRestartsAndOutdatedSiblings(t *testing.T) {
-	for _, earlier := range []int{0, 200} { // a list, and buckets
+	for _, earlier := range []int{0, 200} { // 200 make the payer busy
 		for _, mcc := range []string{"", deniedMCC} {
 			now, payer := startTime, numberedSubject(risk.KindCard, risk.RolePayer, 1)
 			p := newPair(t, &now)
@@ -148,9 +128,7 @@ func TestApprovalOutlastsRestartsAndOutdatedSiblings(t *testing.T) {
 			p.nodes[0].Correct(q, advice, Approved)
 			p.restart(0)
 			p.nodes[1].Correct(q, advice, Declined)
-			if mcc == deniedMCC {
-				p.restart(1) // so that only the copy has the decline
-			}
+			p.restart(1)
 			p.exchange()
 			p.exchange()
 			p.copyTo(0)
@@ -165,10 +143,10 @@ func TestApprovalOutlastsRestartsAndOutdatedSiblings(t *testing.T) {
 	}
 }
 
-func TestPayingAndReceivingCountSeparatelyFromProtocol11(t *testing.T) {
+func TestUsualDirectionKeepsItsCountsInProtocol11(t *testing.T) {
 	for kind, want := range map[risk.Kind][2]int64{ // paid and received after the upgrade
-		risk.KindAccount: {300, 100}, risk.KindCard: {300, 100}, risk.KindCompany: {300, 100},
-		risk.KindMerchant: {100, 300}, risk.KindStore: {100, 300},
+		risk.KindAccount: {200, 100}, risk.KindCard: {200, 100}, risk.KindCompany: {200, 100},
+		risk.KindMerchant: {100, 200}, risk.KindStore: {100, 200},
 	} {
 		now := startTime
 		c := newCountingChecker(t, NewVelocityCounters(1000, 0, 0), modelRules, &now)
@@ -181,7 +159,7 @@ func TestPayingAndReceivingCountSeparatelyFromProtocol11(t *testing.T) {
 		c.ApplyBatch(Batch{Version: 2, Protocol: risk.FirstProtocolWithDuties - 1})
 		mustCheck(t, c, newPayment(1, payer))
 		mustCheck(t, c, newPayment(2, payee))
-		expect("under protocol 10", [2]int64{200, 200})
+		expect("under protocol 10", [2]int64{100, 100})
 
 		c.ApplyBatch(Batch{Version: 3, Protocol: risk.FirstProtocolWithDuties})
 		toItself := newPayment(3, payer, payee)
@@ -190,37 +168,6 @@ func TestPayingAndReceivingCountSeparatelyFromProtocol11(t *testing.T) {
 		expect("after the upgrade", want)
 		c.Correct(toItself, risk.Allow, Declined)
 		expect("after a decline", [2]int64{want[0] - 100, want[1] - 100})
-	}
-}
-
-// One node has the payer's first payments in a list, and the other has all of them in buckets.
-func TestCopyKeepsTodaysSpendingInAnyZone(t *testing.T) {
-	const hour = 3_600_000
-	payer := numberedSubject(risk.KindCard, risk.RolePayer, 1)
-	for _, zone := range []string{"+09:00", "-05:00", "+14:00"} {
-		own, err := rules.CompileOwn(fmt.Appendf(nil, "%sutc_offset: %q\n%s", setHead, zone, ruleLines("payer.paid_amount_today > 900000, advice: deny")))
-		if err != nil {
-			t.Fatal(err)
-		}
-		for now := startTime; now < startTime+24*hour; now += 5 * hour {
-			p := &pair{t: t, now: &now}
-			for i, payments := range []int{200, 10} {
-				p.nodes[i] = newCountingChecker(t, NewVelocityCounters(1000, 0, 0), setHead+ruleLines("payment.amount < 0, advice: deny"), &now)
-				p.nodes[i].SetOwnRules(OwnRules{Program: own})
-				for id := range payments {
-					mustCheck(t, p.nodes[i], newPayment(id, payer))
-				}
-			}
-			p.copyTo(0)
-			p.nodes[1].SetOwnRules(OwnRules{}) // a replaced node can get the counters before the rules
-			p.copyTo(1)
-			p.nodes[1].SetOwnRules(OwnRules{Program: own})
-			for node, c := range p.nodes {
-				if got := velocityOf(t, c, payer).PaidAmountToday; got != 20_000 {
-					t.Errorf("zone %s at %s: node %d has %d paid, want 20000", zone, time.UnixMilli(now).UTC(), node, got)
-				}
-			}
-		}
 	}
 }
 
@@ -237,12 +184,12 @@ func TestOnlyLimitsStopPaymentsWhileCountersLoad(t *testing.T) {
 		c := newCountingChecker(t, d, modelRules, &now)
 		c.SetOwnRules(OwnRules{Program: ownProgram(t, 1, rule)})
 		c.SetLastGoodCopy(&LastGoodCopy{ConfirmedAt: time.UnixMilli(now), MaxAge: time.Hour})
-		q, restorer := newPayment(1, numberedSubject(risk.KindCard, risk.RolePayer, 1)), d.Restore(now)
+		q := newPayment(1, numberedSubject(risk.KindCard, risk.RolePayer, 1))
+		d.Registry().Manage(func(uint64) CounterStage { return CounterBehind })
 		if v := q.FinalVerdict(mustCheck(t, c, q)); v.Advice != want || v.Stale != (want == risk.StepUp) || !hasNote(v, restoringNote()) {
 			t.Errorf("%s: got %+v, want %s and a reason", rule, v, want)
 		}
-		restorer.Done()
-		d.SetIncomplete(true)
+		d.AwaitsSibling.Store(true)
 		if v := q.FinalVerdict(mustCheck(t, c, q)); v.Advice != want || v.Stale != (want == risk.StepUp) || !hasNote(v, incompleteNote()) {
 			t.Errorf("%s: got %+v while copying, want %s and a reason", rule, v, want)
 		}

@@ -25,9 +25,7 @@ var monthlyLimits = []struct{ name, when, counters string }{
 func memoryOfAMonth(tb testing.TB, when, counters string, payments int) (d *VelocityCounters, heap uint64) {
 	limit := fmt.Sprintf("\n  - {id: month, phase: [pre, in], when: %s, advice: deny, reason: {en: A., zh: 甲。}}\n%s\n", when, counters)
 	before, now := liveHeap(), time.UnixMilli(startTime)
-	d = NewVelocityCounters(32_768, 0, 2*bytesPerCount*int64(payments))
-	d.SetMaxHabits(payments / 2)
-	d.TrackChanges()
+	d = newLoggedCounters(32_768, 2*bytesPerCount*int64(payments))
 	c := newChecker(tb, newTestSource(), 0, Config{Dynamics: d, MaxAge: 1000 * time.Hour, Now: func() time.Time { return now }})
 	c.ApplyBatch(Batch{Rules: []RuleSet{{1, append(bytes.Clone(industry.Source), limit...)}}})
 	if c.Load().Program == nil {
@@ -49,10 +47,11 @@ func memoryOfAMonth(tb testing.TB, when, counters string, payments int) (d *Velo
 			tb.Fatal(err)
 		}
 		if i%1000 == 0 {
-			d.GrowHabits()
+			d.trimLog()
 		}
-		for _, counter := range d.declared.All() {
-			if i%(payments/15) == payments/16 { // a node sweeps every hour
+		if i%(payments/15) == payments/16 { // a node sweeps every hour
+			d.SweepPayments(now.UnixMilli())
+			for _, counter := range d.registry.All() {
 				counter.Store().Sweep(now.UnixMilli())
 			}
 		}
@@ -75,8 +74,8 @@ func BenchmarkMemoryOfAMonth(b *testing.B) {
 				for b.Loop() {
 					d, heap := memoryOfAMonth(b, limit.when, limit.counters, payments)
 					b.ReportMetric(float64(heap)/float64(payments), "B/payment")
-					for _, counter := range d.declared.All() {
-						b.ReportMetric(float64(counter.Store().Bytes())/float64(payments), "counter-B/payment")
+					for _, counter := range d.registry.All() {
+						b.ReportMetric(float64(counter.Store().Bytes())/float64(payments), counter.Name+"-B/payment")
 					}
 				}
 			})

@@ -3,38 +3,33 @@ package check
 import (
 	"cmp"
 	"encoding/binary"
-	"fmt"
 	"math"
 	"slices"
 	"testing"
 	"time"
 
-	"github.com/risknet/risknet/check/internal/counters"
+	"github.com/risknet/risknet/check/internal/attempts"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
 )
 
-// modelRules read all facts of the kinds that the traffic has. Their advice follows from the payment's
-// own fields.
-const modelRules = `
+// The advice of verdictRules follows from the payment's own fields.
+const verdictRules = `
 name: model
 utc_offset: "+08:00"
 on_error: {pre: step_up, in: step_up, post: observe}
 rules:
-  - {id: reads, phase: in, advice: observe, mode: shadow, reason: {en: a, zh: 一},
-     when: payer.count_1m + payee.count_10m + account.count_1h + device.count_24h + ip.count_7d + merchant.count_30d + payer.paid_count_today < 0}
   - {id: denied, phase: [pre, in], when: payment.mcc == "0001", advice: deny, reason: {en: a, zh: 一}}
   - {id: large, phase: [pre, in], when: payment.mcc == "0002" && payment.amount > 0, advice: step_up, reason: {en: a, zh: 一}}
 `
 
-// setbackRules also read all setbacks of these kinds.
-var setbackRules = func() string {
-	when := "0"
-	for _, subject := range []string{"payer", "ip", "device", "account", "merchant"} {
-		when += fmt.Sprintf(" + %[1]s.declined_count_1m + %[1]s.fraud_count_1m + %[1]s.refund_count_1m", subject)
-	}
-	return modelRules + "  - {id: setbacks, phase: in, advice: observe, mode: shadow, reason: {en: a, zh: 一}, when: " + when + " < 0}\n"
-}()
+// modelRules read some facts of the kinds that the traffic has, and allFactRules all.
+var (
+	modelRules = verdictRules + readingRules("payer payee device merchant", "count_1h parties_1h paid_count_today habit_payments") +
+		readingRules("payer", "count_1m count_30d signs_7d")
+	allFactRules = verdictRules + readingRules("payer ip device account merchant", "count_ parties_ paid_count_today habit_payments") +
+		readingRules("payer ip device account merchant", "declined_count_ fraud_count_ refund_count_") + readingRules("payer account", "signs_7d")
+)
 
 const (
 	deniedMCC = "0001"
@@ -48,7 +43,7 @@ func numberedSubject(kind risk.Kind, role risk.Role, number int) Subject {
 	if kind == risk.KindIP {
 		lookup.Scope = risk.Scope{Family: risk.FamilyIPv4, Length: 32}
 	}
-	binary.BigEndian.PutUint64(lookup.Token[:], counters.MixHashes(uint64(number), uint64(kind)))
+	binary.BigEndian.PutUint64(lookup.Token[:], attempts.MixHashes(uint64(number), uint64(kind)))
 	binary.BigEndian.PutUint64(lookup.Token[8:], uint64(number))
 	return Subject{Kind: kind, Role: role, Asked: []risk.TokenLookup{lookup}}
 }
@@ -64,7 +59,8 @@ func newCountingChecker(t testing.TB, d *VelocityCounters, source string, now *i
 	})
 	c.ApplyBatch(Batch{Version: 1, Rules: []RuleSet{{Version: 1, Text: []byte(source)}}})
 	if c.Load().ProgramVersion != 1 {
-		t.Fatal("the rules do not compile")
+		_, err := rules.Compile([]byte(source))
+		t.Fatal(err)
 	}
 	return c
 }
@@ -116,7 +112,7 @@ type modelSetback struct {
 
 type modelHabit struct {
 	count, sum, squares int64
-	last                int64 // time of the last payment, stopped or not, since the habit began
+	last                int64 // time of the last payment
 }
 
 func (h *modelHabit) add(amount, sign int64) {
@@ -237,8 +233,8 @@ func (m *model) add(q *Query, now int64) *modelPayment {
 		if e.isUsual {
 			h.add(p.amount, 1)
 		}
-		if (h.last != 0 || e.isUsual) && (!isRetry || wasUsual != e.isUsual || wasUsual && oldAmount != p.amount) {
-			h.last = max(h.last, countingTime(q, now))
+		if e.isUsual {
+			h.last = max(h.last, e.at)
 		}
 	}
 	return p
@@ -264,7 +260,7 @@ func (m *model) addSetback(q *Query, kind rules.Setback, at int64) *modelSetback
 	return setback
 }
 
-// habit returns a habit. It is empty if the minute of its last payment was more than half a year ago.
+// habit returns a habit. It is empty if the day of its last payment began more than half a year ago.
 func (m *model) habit(s modelSubject, currency string, now int64) *modelHabit {
 	if m.habits[s] == nil {
 		m.habits[s] = map[string]*modelHabit{}
@@ -273,7 +269,7 @@ func (m *model) habit(s modelSubject, currency string, now int64) *modelHabit {
 		m.habits[s][currency] = &modelHabit{}
 	}
 	h := m.habits[s][currency]
-	if now-(h.last/60_000*60_000+59_999) > IdleMillis {
+	if now-(h.last/dayMillis*dayMillis) > IdleMillis {
 		*h = modelHabit{last: h.last}
 	}
 	return h
@@ -352,16 +348,14 @@ func (m *model) facts(q *Query, s modelSubject, now int64, eighths time.Duration
 	return v
 }
 
-// addSign changes the signs of a UTC day, which keeps at most two.
 func (m *model) addSign(s modelSubject, at, change int64) {
-	day := modelDay{s, at / dayMillis}
-	m.signsByDay[day] = max(0, min(2, m.signsByDay[day]+change))
+	m.signsByDay[modelDay{s, at / dayMillis}] += change
 }
 
-// signs returns the number of an account's signs in the last seven UTC days.
+// signs returns the number of an account's signs in the last seven UTC days, at most two of each.
 func (m *model) signs(s modelSubject, now int64) (count int64) {
 	for age := int64(0); age < 7 && s.kind == risk.KindAccount; age++ {
-		count += m.signsByDay[modelDay{s, now/dayMillis - age}]
+		count += min(2, m.signsByDay[modelDay{s, now/dayMillis - age}])
 	}
 	return count
 }

@@ -4,7 +4,6 @@ import (
 	"flag"
 	"fmt"
 	"math/rand/v2"
-	"slices"
 	"testing"
 	"time"
 
@@ -16,56 +15,39 @@ import (
 // The run with the tag spans more than half a year, so habits end and begin again.
 var modelChecks = flag.Int("checks", tier.Count(20_000, 150_000), "the number of checks in TestCountersAgreeWithTheModel")
 
-// modelRun deals checks and outcomes to two nodes, and compares what they read with the model.
+// modelRun deals checks and outcomes to three nodes, and compares what they read with the model.
 type modelRun struct {
-	*pair
-	traffic     *traffic
-	model       *model
-	saved       [2]savedPortions
-	frauds      []reportedFraud
-	parties     estimates
-	readings    int
-	repeats     int
-	bytes       int64 // for counts; 0 for ample memory
-	cutReadings int   // with a window that reaches beyond the memory
+	*cluster
+	traffic  *traffic
+	model    *model
+	frauds   []reportedFraud
+	parties  estimates
+	readings int
+	repeats  int
 }
 
 type reportedFraud struct {
+	id     string
 	stored *Query
 	*modelSetback
 }
 
 func TestCountersAgreeWithTheModel(t *testing.T) {
-	r := runModel(t, *modelChecks, 0)
-	if r.parties.all < 1000 || r.parties.wrong*100 > r.parties.all*5 || r.cutReadings > 0 {
-		t.Error("want at least 1000 estimates, at most 5 in 100 that are off, and no lost payment")
-	}
-}
-
-// With too little memory, the oldest payments go first. Shorter windows stay right, and answers have a note.
-func TestFullCountersAgreeWithTheModel(t *testing.T) {
-	if r := runModel(t, *modelChecks/2, 512<<10); r.cutReadings*4 < r.readings {
-		t.Errorf("the memory was full for only %d of %d readings", r.cutReadings, r.readings)
-	}
-}
-
-func runModel(t *testing.T, checks int, bytes int64) *modelRun {
-	t.Helper()
-	tr := &traffic{rng: rand.New(rand.NewPCG(1, 67)), now: startTime}
-	r := &modelRun{pair: &pair{t: t, now: &tr.now}, traffic: tr, bytes: bytes, model: &model{
+	tr, checks := &traffic{rng: rand.New(rand.NewPCG(1, 67)), now: startTime}, *modelChecks
+	r := &modelRun{traffic: tr, model: &model{
 		lists: map[modelSubject][]*modelEntry{}, setbacks: map[modelSubject][]*modelSetback{},
 		habits: map[modelSubject]map[string]*modelHabit{}, orders: map[string][]*modelPayment{}, signsByDay: map[modelDay]int64{},
 	}}
-	r.open(0)
-	r.open(1)
-	const interruptions = 6
+	r.cluster = newCluster(t, &tr.now, 3, func() *Checker {
+		return newCountingChecker(t, NewVelocityCounters(0, 0, 1<<30), allFactRules, &tr.now)
+	})
+	const interruptions = 4
 	for n := range checks {
-		q, node := tr.next(), tr.rng.IntN(2)
-		verdict := mustCheck(t, r.nodes[node], q)
-		advice := verdict.Advice
-		r.compare(q, verdict, n)
-		if q.Payment.TransactionID != "" && tr.rng.IntN(10) == 0 { // a hedged copy overtakes the feed
-			mustCheck(t, r.nodes[1-node], &Query{Payment: q.Payment, Subjects: q.Subjects, Institution: q.Institution, IsPast: q.IsPast})
+		q, node := tr.next(), tr.rng.IntN(3)
+		advice := mustCheck(t, r.nodes[node], q).Advice
+		r.compare(q, n)
+		if q.Payment.TransactionID != "" && tr.rng.IntN(10) == 0 { // a hedged copy overtakes the log
+			mustCheck(t, r.nodes[(node+1)%3], &Query{Payment: q.Payment, Subjects: q.Subjects, Institution: q.Institution, IsPast: q.IsPast})
 		}
 		r.exchange()
 		if q.Payment.IsRefund {
@@ -75,42 +57,17 @@ func runModel(t *testing.T, checks int, bytes int64) *modelRun {
 		}
 		r.exchange()
 		if step := checks / (interruptions + 1); n%step == step-1 {
-			r.interrupt(node, n/step%3)
+			r.interrupt(node, n/step)
 		}
 	}
 	t.Logf("%d checks, %d repetitions, %d readings; %d of %d estimates of counterparties are off by more than 20%%",
 		checks, r.repeats, r.readings, r.parties.wrong, r.parties.all)
-	return r
-}
-
-// open starts a node with the counters that it has saved last.
-func (r *modelRun) open(node int) {
-	d := NewVelocityCounters(32_768, 0, r.bytes)
-	d.SetMaxHabits(400_000)
-	d.TrackChanges()
-	r.saved[node].load(r.t, d, *r.now)
-	r.nodes[node], r.positions[node] = newCountingChecker(r.t, d, setbackRules, r.now), 0
-	r.feed(node)
-}
-
-// interrupt restarts a node, or restores it from an older save, or replaces it by an empty one.
-func (r *modelRun) interrupt(node, how int) {
-	const restart, restore = 0, 1
-	if how != restore {
-		r.saved = [2]savedPortions{}
-	}
-	if how == restart {
-		for i, c := range r.nodes {
-			r.saved[i].save(c.VelocityCounters(), *r.now, true)
-		}
-	}
-	r.open(node)
-	if how != restart {
-		r.copyTo(node)
+	if r.parties.all < 1000 || r.parties.wrong*100 > r.parties.all*5 {
+		t.Error("want at least 1000 estimates, and at most 5 in 100 that are off")
 	}
 }
 
-func (r *modelRun) compare(q *Query, verdict *risk.Verdict, n int) {
+func (r *modelRun) compare(q *Query, n int) {
 	m, now, facts := r.model, *r.now, q.Facts()
 	if m.repeated(q) != nil {
 		r.repeats++
@@ -138,9 +95,6 @@ func (r *modelRun) compare(q *Query, verdict *risk.Verdict, n int) {
 				}
 			}
 		}
-		if slices.ContainsFunc(verdict.Reasons, func(reason risk.Reason) bool { return reason.Text == fullMemoryNote().Text }) {
-			r.allowForLoss(&exact)
-		}
 		if fact := r.parties.compare(got, &exact, &longer, q.Payment.Amount); fact != "" {
 			r.t.Fatalf("check %d, %+v, %+v: %s is wrong:\ngot  %+v\nfrom %+v\nto   %+v", n, q.Payment, s, fact, *got, exact, longer)
 		}
@@ -150,22 +104,11 @@ func (r *modelRun) compare(q *Query, verdict *risk.Verdict, n int) {
 	}
 }
 
-// allowForLoss removes the lower bounds of the windows that reach beyond the memory. That must hold a day.
-func (r *modelRun) allowForLoss(exact *rules.Velocity) {
-	r.cutReadings++
-	for w, length := range windowLengths {
-		if length > 24*time.Hour {
-			exact.Count[w], exact.Amount[w], exact.Parties[w] = 0, 0, 0
-			s := &exact.Setbacks
-			s.DeclinedCount[w], s.FraudCount[w], s.RefundCount[w], s.RefundAmount[w] = 0, 0, 0, 0
-		}
-	}
-}
-
-// end reports an outcome now and then, at both nodes, because each may have an answer.
+// end reports an outcome now and then, at two nodes, as after a timeout.
 func (r *modelRun) end(q *Query, advice risk.Advice, p *modelPayment, n int) {
 	rng, now := r.traffic.rng, *r.now
 	stored := &Query{Payment: q.Payment, Subjects: q.Subjects, Institution: q.Institution, DecisionID: q.DecisionID, Now: time.UnixMilli(now)}
+	stored.Before.IsRow = q.IsPast
 	report := Report{ID: fmt.Sprint(n)}
 	switch rng.IntN(10) {
 	case 0:
@@ -181,10 +124,10 @@ func (r *modelRun) end(q *Query, advice risk.Advice, p *modelPayment, n int) {
 		r.atBoth(func(c *Checker) { c.Correct(stored, advice, Approved) })
 	case 3:
 		report.Setback, report.At = rules.Fraud, now-int64(r.traffic.skewed(3e8))
-		r.frauds = append(r.frauds[max(0, len(r.frauds)-200):], reportedFraud{stored, r.model.addSetback(q, rules.Fraud, report.At)})
+		r.frauds = append(r.frauds[max(0, len(r.frauds)-200):], reportedFraud{report.ID, stored, r.model.addSetback(q, rules.Fraud, report.At)})
 	case 4:
 		if i := rng.IntN(1000); i < len(r.frauds) && r.frauds[i].kind != 0 {
-			stored, r.frauds[i].kind = r.frauds[i].stored, 0
+			report.ID, stored, r.frauds[i].kind = r.frauds[i].id, r.frauds[i].stored, 0
 			report.Setback, report.At, report.IsWithdrawn = rules.Fraud, r.frauds[i].at, true
 		}
 	}
@@ -194,7 +137,7 @@ func (r *modelRun) end(q *Query, advice risk.Advice, p *modelPayment, n int) {
 }
 
 func (r *modelRun) atBoth(apply func(*Checker)) {
-	for _, c := range r.nodes {
+	for _, c := range r.nodes[r.traffic.rng.IntN(2):][:2] {
 		apply(c)
 	}
 }

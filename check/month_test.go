@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/risknet/risknet/check/internal/attempts"
 	"github.com/risknet/risknet/check/internal/counters"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules/industry"
@@ -28,8 +29,6 @@ func TestUnusualAmountIsNoticedForAMonth(t *testing.T) {
 	const customers, checksPerSecond, month = 1_000_000 / simulationDivisor, 100.0 / simulationDivisor, 30 * 24 * time.Hour
 	rng, now := rand.New(rand.NewPCG(47, 1)), startTime
 	d := NewVelocityCounters(32_768/simulationDivisor, 0, 0)
-	// A habit is the statistics of a customer's usual amounts.
-	d.SetMaxHabits(d.HabitCapacity(2_500_000_000 / 8 / simulationDivisor))
 	checker := newChecker(t, newTestSource(), 0, Config{Dynamics: d, Now: func() time.Time { return time.UnixMilli(now) }, MaxAge: 1000 * time.Hour})
 	const amountRule = "payer.excess > 400\n    advice: step_up\n"
 	enforced := bytes.Replace(industry.Source, []byte(amountRule+"    mode: shadow\n"), []byte(amountRule), 1)
@@ -46,14 +45,16 @@ func TestUnusualAmountIsNoticedForAMonth(t *testing.T) {
 	q, v := queryFor(keysFrom(0, 3)...), &risk.Verdict{}
 	unusualPayments, detected, falseAlarms := 0, 0, 0
 	for n := uint64(1); now < startTime+month.Milliseconds(); n++ {
-		d.GrowHabits()
+		if n%1000 == 0 {
+			checker.FitMemory()
+		}
 		now += int64(rng.ExpFloat64() * 1000 / checksPerSecond)
 		customer := searchCumulative(weights[:], rng.Float64()*total)
 		for i, kind := range []risk.Kind{risk.KindCard, risk.KindPhone, risk.KindIP} {
 			token := risk.Token{byte(kind)}
-			binary.BigEndian.PutUint64(token[:], counters.MixHashes(uint64(kind), uint64(customer)))
+			binary.BigEndian.PutUint64(token[:], attempts.MixHashes(uint64(kind), uint64(customer)))
 			if kind == risk.KindIP {
-				binary.BigEndian.PutUint64(token[:], counters.MixHashes(uint64(kind), n))
+				binary.BigEndian.PutUint64(token[:], attempts.MixHashes(uint64(kind), n))
 			}
 			q.Subjects[i] = Subject{Kind: kind, Role: risk.RolePayer, Asked: append(q.Subjects[i].Asked[:0], risk.TokenLookup{Kind: kind, Token: token})}
 		}

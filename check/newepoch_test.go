@@ -17,7 +17,7 @@ func TestCountersSurviveKeyRotation(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			now := time.UnixMilli(startTime)
 			// Dynamics is the table of per-subject payment counters.
-			c := newChecker(t, newTestSource(), 0, Config{Dynamics: newCountersWithHabits(slots, 100), Now: func() time.Time { return now }, MaxAge: 1000 * time.Hour})
+			c := newChecker(t, newTestSource(), 0, Config{Dynamics: NewVelocityCounters(slots, 0, 0), Now: func() time.Time { return now }, MaxAge: 1000 * time.Hour})
 			c.ApplyBatch(Batch{Version: 1, Rules: []RuleSet{{Version: 1, Text: []byte(countingRules)}}})
 			oldToken := risk.TokenLookup{Kind: risk.KindPhone, Epoch: 1, Token: risk.Token{1, 2, 3}}
 			newToken := risk.TokenLookup{Kind: risk.KindPhone, Epoch: 2, Token: risk.Token{9, 8, 7}}

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -58,7 +57,7 @@ const countingRules = `
 name: counting
 on_error: {pre: step_up, in: step_up, post: observe}
 rules:
-  - {id: many, phase: [pre, in, post], when: payer.count_24h + payer.amount_10m + payer.parties_1h + payer.count_1m < 0, advice: limit, reason: {en: a, zh: 一}}
+  - {id: many, phase: [pre, in, post], when: payer.count_24h + payer.amount_10m + payer.parties_1h + payer.count_1m + payer.count_1h < 0, advice: limit, reason: {en: a, zh: 一}}
   - {id: far, phase: in, when: payer.habit_payments >= 10 && payer.excess > 400, advice: step_up, reason: {en: a, zh: 一}}
 `
 
@@ -155,46 +154,3 @@ func TestCheckExcludesItsOwnPayment(t *testing.T) {
 
 // isNearlyEqual allows for rounding: a mean of 1050 may be 1049.9999.
 func isNearlyEqual(a, b int64) bool { return a-b <= 1 && b-a <= 1 }
-
-// A payment's amount is part of the payer's usual amounts unless the latest check stopped the
-// payment.
-func TestUsualAmountsFollowLatestAnswer(t *testing.T) {
-	d, k := NewVelocityCounters(4, 0, 0), keyNumber(1)
-	count := func(id int, amount int64, isUsual bool) {
-		p := withID(paymentAt(k, startTime, amount), id)
-		p.IsUsual = isUsual
-		d.store.Add(p)
-	}
-	count(1, 100, true)
-	count(2, 100, true)
-	count(3, 9000, true)
-	count(3, 9000, false) // refused in the last answer
-	if velocity := velocityAt(d, k, startTime, 1); velocity.Payments != 2 || !isNearlyEqual(velocity.Mean, 100) || velocity.Count[0] != 3 {
-		t.Errorf("the usual amounts include a stopped payment: %+v", velocity)
-	}
-	count(4, 400, false)
-	count(4, 400, true) // allowed in the last answer, after an identity check
-	if velocity := velocityAt(d, k, startTime, 1); velocity.Payments != 3 || !isNearlyEqual(velocity.Mean, 200) || velocity.Count[0] != 4 {
-		t.Errorf("the usual amounts lack a payment that was allowed: %+v", velocity)
-	}
-}
-
-func TestConcurrentQueriesCountOnePayment(t *testing.T) {
-	for round := range 2000 {
-		d, k := NewVelocityCounters(4, 8, 0), Key{risk.KindPhone, risk.Token{9, byte(round), byte(round >> 8)}}
-		start := make(chan struct{})
-		var wg sync.WaitGroup
-		for i := range 4 {
-			wg.Go(func() {
-				<-start
-				d.store.Add(withID(paymentAt(k, startTime, 1), 8+i)) // other payments in the same hash bucket
-				d.store.Add(withID(paymentAt(k, startTime, 1), 7))
-			})
-		}
-		close(start)
-		wg.Wait()
-		if velocity := velocityAt(d, k, startTime, 1); velocity.Count[0] != 5 {
-			t.Fatalf("round %d: %d of 5 payments are counted", round, velocity.Count[0])
-		}
-	}
-}

@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/risknet/risknet/check/internal/counters"
 	"github.com/risknet/risknet/client/benchload"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules/industry"
@@ -15,9 +14,7 @@ import (
 // BenchmarkMillionCustomers checks payments with rules that read counts. The tables fill up while it runs, so
 // compare runs of the same length, such as -benchtime 3000000x.
 func BenchmarkMillionCustomers(b *testing.B) {
-	d, now := NewVelocityCounters(1, 0, 0), time.UnixMilli(startTime)
-	d.store = counters.New(1<<30, 1<<20, 1<<30/bytesPerTableEntry, 4_000_000)
-	d.TrackChanges()
+	d, now := newLoggedCounters(1, 1<<30), time.UnixMilli(startTime)
 	c := newChecker(b, newTestSource(), 0, Config{Dynamics: d, MaxAge: 1000 * time.Hour, Now: func() time.Time { return now }})
 	c.ApplyBatch(Batch{Rules: []RuleSet{{1, benchload.Rules(industry.Source)}}})
 	q, v := &Query{}, &risk.Verdict{}
@@ -41,7 +38,9 @@ func BenchmarkMillionCustomers(b *testing.B) {
 		}
 		q.Payment.Amount = 1 + rng.Int64N(90_000)
 		q.Payment.TransactionID = ids[start : start+12]
-		start = (start + 1) % (len(ids) - 12)
+		if start = (start + 1) % (len(ids) - 12); start%10_000 == 0 {
+			d.trimLog()
+		}
 		if err := c.Check(q, v); err != nil {
 			b.Fatal(err)
 		}

@@ -20,7 +20,7 @@ rules:
      when: payer.paid_amount_today + payment.amount > 1000, limit: 1000 - payer.paid_amount_today}
   - {id: shop, phase: [pre, in], advice: deny, reason: {en: a, zh: 一}, when: store.paid_amount_today + payment.amount > 1000 && store.present}
   - {id: denied, phase: in, when: payment.mcc == "0001", advice: deny, reason: {en: a, zh: 一}}
-  - {id: reads, phase: in, advice: observe, mode: shadow, reason: {en: a, zh: 一}, when: device.parties_1h + merchant.count_1h < 0}
+  - {id: reads, phase: in, advice: observe, mode: shadow, reason: {en: a, zh: 一}, when: device.parties_1h + device.count_1h + payer.count_1h + merchant.count_1h < 0}
 `
 
 // orderCheck reads a check such as "pre 700 card=1 merchant=2". All have one transaction id. The word
@@ -48,7 +48,7 @@ func orderCheck(text string) *Query {
 }
 
 func TestWhatChecksOfOneOrderSpend(t *testing.T) {
-	corrections := map[string]Correction{"approved": Approved, "declined": Declined, "failed": Unverified}
+	corrections := map[string]Correction{"approved": Approved, "declined": Declined, "failed": Declined}
 	for name, c := range map[string]struct {
 		steps       string // a check that ends in ! must get limit; an outcome reaches all earlier checks
 		count, paid int64  // of card 1

@@ -16,9 +16,7 @@ import (
 func BenchmarkStarterRulesWithCounters(b *testing.B) {
 	for _, customers := range []uint64{1000, 200_000} {
 		b.Run(fmt.Sprintf("customers=%d", customers), func(b *testing.B) {
-			d, now := NewVelocityCounters(32_768, 0, 0), time.UnixMilli(startTime)
-			d.SetMaxHabits(1_000_000)
-			d.TrackChanges()
+			d, now := newLoggedCounters(32_768, 0), time.UnixMilli(startTime)
 			c := newChecker(b, newTestSource(), 0, Config{Dynamics: d, MaxAge: 1000 * time.Hour, Now: func() time.Time { return now }})
 			c.ApplyBatch(Batch{Rules: []RuleSet{{1, industry.Source}}})
 			q, v := &Query{}, &risk.Verdict{}
@@ -29,7 +27,9 @@ func BenchmarkStarterRulesWithCounters(b *testing.B) {
 			q.Payment = risk.Payment{TransactionID: "T-20261222-00000001", Amount: 12_345, Currency: "CNY", MCC: "5411", Phase: risk.PhaseIn}
 			rng := rand.New(rand.NewPCG(1, 2))
 			pay := func() {
-				now = now.Add(time.Millisecond)
+				if now = now.Add(time.Millisecond); now.UnixMilli()%10_000 == 0 {
+					d.trimLog()
+				}
 				customer := (1 + rng.Uint64N(customers)) * 0x9e3779b97f4a7c15
 				for i, number := range [...]uint64{customer, customer, rng.Uint64(), rng.Uint64()} {
 					binary.BigEndian.PutUint64(q.Subjects[i].Asked[0].Token[:], number)
@@ -38,10 +38,7 @@ func BenchmarkStarterRulesWithCounters(b *testing.B) {
 					b.Fatal(err)
 				}
 			}
-			for i := range 600_000 { // until the tables have their size
-				if i%1000 == 0 {
-					d.GrowHabits()
-				}
+			for range 600_000 { // until the tables have their size
 				pay()
 			}
 			b.ReportAllocs()

@@ -7,6 +7,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/check/countlog"
 	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/node/base/wire"
 	"github.com/risknet/risknet/risk"
@@ -97,7 +98,7 @@ func (node *testNode) unlistedBatches(raw bool) (messages [][]byte) {
 func BenchmarkBatch(b *testing.B) {
 	newCounters := func() *check.VelocityCounters {
 		counters := check.NewVelocityCounters(32_768, 0, 0)
-		counters.TrackChanges() // as in a node that saves its counters to disk
+		counters.UseLog(countlog.New(1 << 20))
 		return counters
 	}
 	velocityRule := "- {id: m, phase: in, when: 'payer.count_1h > 100000', advice: observe, reason: {en: m, zh: m}}\n"

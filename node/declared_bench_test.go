@@ -7,6 +7,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/check/countlog"
 	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/node/base/wire"
 	"github.com/risknet/risknet/rules"
@@ -73,8 +74,7 @@ func BenchmarkDeclaredCounters(b *testing.B) {
 	for _, own := range []*rules.Program{nil, ten} {
 		b.Run(fmt.Sprint("declared=", own != nil), func(b *testing.B) {
 			counters := check.NewVelocityCounters(100_000, 0, 1<<30)
-			counters.SetMaxHabits(1 << 20)
-			counters.TrackChanges()
+			counters.UseLog(countlog.New(1 << 20))
 			node := newNodeWithRules(b, counters, "")
 			view := node.checker.Load()
 			node.checker.ApplyBatch(check.Batch{Version: view.Version, Head: view.Head, Time: view.Time, Rules: []check.RuleSet{{Version: 2, Text: industry.Complete}}})
@@ -89,7 +89,7 @@ func BenchmarkDeclaredCounters(b *testing.B) {
 					b.Fatal(err)
 				}
 			}
-			if registry, _ := counters.Declared(); own != nil && len(registry.All()) != 10 {
+			if own != nil && len(counters.Registry().All()) < 10 {
 				b.Fatal("the counters were not used")
 			}
 		})

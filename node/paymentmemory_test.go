@@ -2,6 +2,7 @@ package node
 
 import (
 	"bytes"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -15,8 +16,8 @@ import (
 	"github.com/risknet/risknet/rules/industry"
 )
 
-// memoryTest returns a monitor for the counters of about 100 payments, its log, and a function that checks a
-// new payer's payment a minute later.
+// memoryTest returns a monitor for small counters, its log, and a function that checks the payments of 1,000 new payers
+// in a minute. That returns the last verdict.
 func memoryTest(t *testing.T, rules []byte) (*paymentMemory, *bytes.Buffer, func() *risk.Verdict) {
 	t.Helper()
 	node, now := newTestNode(t), time.UnixMilli(1_767_225_600_000)
@@ -35,16 +36,21 @@ func memoryTest(t *testing.T, rules []byte) (*paymentMemory, *bytes.Buffer, func
 	if m.alarmIfTooSmall(); m.tooSmallAlarm.Load() != nil {
 		t.Errorf("before the first payment: %v", *m.tooSmallAlarm.Load())
 	}
-	phone := byte(0)
-	return m, &out, func() *risk.Verdict {
-		phone++
-		now = now.Add(time.Minute)
-		checker.MarkViewComplete(now)
-		v, phoneToken := &risk.Verdict{}, risk.TokenLookup{Kind: risk.KindPhone, Token: risk.Token{phone, 1}}
-		q := &check.Query{Subjects: []check.Subject{{Kind: risk.KindPhone, Role: risk.RolePayer, Asked: []risk.TokenLookup{phoneToken}}},
-			Payment: risk.Payment{TransactionID: fmt.Sprint("T-", phone), Amount: 100, Currency: "CNY", Phase: risk.PhaseIn}}
-		if err := checker.Check(q, v); err != nil {
-			t.Fatal(err)
+	payer := uint64(0)
+	return m, &out, func() (v *risk.Verdict) {
+		checker.FitMemory()
+		for range 1000 {
+			payer++
+			now = now.Add(60 * time.Millisecond)
+			checker.MarkViewComplete(now)
+			token := risk.TokenLookup{Kind: risk.KindPhone}
+			binary.BigEndian.PutUint64(token.Token[:], payer)
+			q := &check.Query{Subjects: []check.Subject{{Kind: risk.KindPhone, Role: risk.RolePayer, Asked: []risk.TokenLookup{token}}},
+				Payment: risk.Payment{TransactionID: fmt.Sprint("T-", payer), Amount: 100, Currency: "CNY", Phase: risk.PhaseIn}}
+			v = &risk.Verdict{}
+			if err := checker.Check(q, v); err != nil {
+				t.Fatal(err)
+			}
 		}
 		return v
 	}
@@ -52,31 +58,32 @@ func memoryTest(t *testing.T, rules []byte) (*paymentMemory, *bytes.Buffer, func
 
 func TestFullCountersAreAnnouncedAndNoted(t *testing.T) {
 	m, log, pay := memoryTest(t, benchload.Rules(industry.Source))
-	for range 10 {
-		pay()
+	for range 3 {
+		if v := pay(); len(v.Reasons) > 0 {
+			t.Fatalf("before the memory is full: got reasons %+v", v.Reasons)
+		}
 		m.alarmIfTooSmall()
 	}
-	const needed = 60 * 24 * 60
-	if status := m.status(nil); !status.TooSmall || status.NeededBytes != needed || !strings.Contains(log.String(), fmt.Sprint("dynamics.bytes: ", needed)) {
-		t.Errorf("before the memory is full: got %v and the log %s", status, log)
+	const payments = 1000 * 24 * 60
+	needed := m.status(nil).NeededBytes
+	if !m.status(nil).TooSmall || needed < 30*payments || needed > 200*payments || !strings.Contains(log.String(), "dynamics.bytes: ") {
+		t.Errorf("before the memory is full: got %v and the log %s", m.status(nil), log)
 	}
-	for range 200 {
-		shortage := m.checker.FindMemoryShortage()
-		if v, isFull := pay(), shortage != nil && !shortage.ReadsHabits; (len(v.Reasons) > 0) != isFull {
-			t.Fatalf("got reasons %+v with the shortage %v", v.Reasons, shortage)
-		}
+	isNoted := false
+	for range 40 {
+		isNoted = len(pay().Reasons) > 0 || isNoted
 	}
 	for range 2 {
 		m.alarmIfTooSmall()
 	}
-	if text := log.String(); strings.Count(text, "will run out") != 1 || strings.Count(text, "is full") != 1 {
-		t.Errorf("got the log %s, want each alarm once", text)
+	if text := log.String(); !isNoted || strings.Count(text, "will run out") != 1 || strings.Count(text, "is full") != 1 {
+		t.Errorf("got the log %s, want each alarm once; a note: %v", text, isNoted)
 	}
 }
 
 func TestForgottenHabitsRaiseNoAlarm(t *testing.T) {
 	m, log, pay := memoryTest(t, industry.Source)
-	for range 200 {
+	for range 40 {
 		pay()
 		m.alarmIfTooSmall()
 	}

@@ -122,7 +122,7 @@ func TestLimitsAgreeWithCELAtTheEdges(t *testing.T) {
 	edges := []int64{math.MinInt64, -1 << 32, -7, -1, 0, 1, 7, 1 << 31, 1 << 32, math.MaxInt64}
 	for _, operator := range "+-*/%" {
 		p := mustCompileOwn(t, ownSource("true", fmt.Sprintf("advice: limit, limit: payment.amount %c payer.paid_amount_today", operator)))
-		if protocol, _ := p.NeededProtocol(); protocol != 9 || !p.NeededFacts().Today {
+		if protocol, _ := p.NeededProtocol(); protocol != 9 || !p.NeededFacts().ReadsToday() {
 			t.Errorf("protocol %d, %+v", protocol, p.NeededFacts())
 		}
 		fast := p.rules[0].amount

@@ -327,7 +327,7 @@ func TestPaymentsOfTodayNeedProtocol9(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if protocol, fact := p.NeededProtocol(); protocol != 9 || fact != name || !p.NeededFacts().Today || p.NeededFacts().Habits {
+		if protocol, fact := p.NeededProtocol(); protocol != 9 || fact != name || !p.NeededFacts().ReadsToday() || p.NeededFacts().Counts(rules.Usual) {
 			t.Errorf("%s: needs protocol %d for %q, and %+v", name, protocol, fact, p.NeededFacts())
 		}
 	}

@@ -19,6 +19,7 @@ import (
 	"encoding/binary"
 	"hash/crc32"
 	"maps"
+	"math"
 	"math/rand/v2"
 	"os"
 	"slices"
@@ -226,6 +227,31 @@ func (l *Log) Part(p Position) (offset int64, frames []byte) {
 		}
 		p.Offset = end
 	}
+}
+
+// Next returns the oldest frames after some positions, so that a follower gets all runs about in the order of time. They
+// are of one run. If there are none, the position is the end of some that are gone, or else zero.
+func (l *Log) Next(known Positions) (at Position, frames []byte) {
+	oldest, second := int64(math.MaxInt64), int64(math.MaxInt64)
+	for run, end := range l.Ends() {
+		if end <= known[run] {
+			continue
+		}
+		offset, part := l.Part(Position{run, known[run]})
+		if len(part) == 0 {
+			return Position{run, offset}, nil
+		}
+		first := Frame(part).Time()
+		if second = min(second, max(oldest, first)); first < oldest {
+			oldest, at, frames = first, Position{run, offset}, part
+		}
+	}
+	const maxDisorder = 60_000
+	rest := frames
+	for len(rest) > 0 && Frame(rest).Time()-maxDisorder <= second {
+		rest = rest[headerBytes+byteOrder.Uint32(rest[4:]):]
+	}
+	return at, frames[:len(frames)-len(rest)]
 }
 
 // Replay visits the records from some positions on, roughly in the order of time, and advances the positions. It stops

@@ -30,7 +30,7 @@ type match struct {
 
 func matchAll(list []Attempt, c *Check, now int64) (m match) {
 	for i := range list {
-		if list[i].isOfLastDay(now) {
+		if list[i].isOfLastDay(now) && list[i].isOfLastDay(c.Now) {
 			m.add(&list[i], c)
 		}
 	}

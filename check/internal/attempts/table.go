@@ -156,7 +156,8 @@ func (t *Table) Load(r io.Reader, now int64) (positions countlog.Positions, err 
 			return false
 		}
 		sh := t.lock(uint64(i))
-		saved, sh.orders, sh.orders.Memory = sh.orders, saved, sh.orders.Memory
+		saved.Memory = sh.orders.Memory
+		saved, sh.orders = sh.orders, saved
 		sh.mu.Unlock()
 		for order, list := range saved.All() { // those that have arrived since the start
 			for j := range list {

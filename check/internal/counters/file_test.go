@@ -6,6 +6,8 @@ import (
 	"math/rand/v2"
 	"testing"
 
+	"github.com/risknet/risknet/check/countlog"
+	"github.com/risknet/risknet/check/internal/checkpoint"
 	"github.com/risknet/risknet/rules"
 )
 
@@ -18,7 +20,7 @@ func newTestStore() *Store {
 }
 
 func testEvent(subject, payment uint64, at int64) *Event {
-	return &Event{Subject: Key(subject, 0), Payment: payment, Seen: at, At: at, Amount: 100, State: Qualifies | Passed, Party: uint32(Key(payment, 1)) | 1}
+	return &Event{Subject: Key(subject, 0), Payment: payment, Now: at, Seen: at, At: at, Amount: 100, State: Qualifies | Passed, Party: Key(payment, 1)}
 }
 
 func TestDamagedFileIsRefused(t *testing.T) {
@@ -27,8 +29,12 @@ func TestDamagedFileIsRefused(t *testing.T) {
 		s.Apply(testEvent(i%50, i, testTime))
 	}
 	var file bytes.Buffer
-	if err := s.Write(&file, "note", true); err != nil || s.IsChanged() {
-		t.Fatal(err, s.IsChanged())
+	_, err := s.Write(&file, "note", func(visit func(countlog.Positions)) error {
+		visit(countlog.Positions{})
+		return nil
+	})
+	if _, loadErr := Load(bytes.NewReader(file.Bytes()), new(string)); err != nil || loadErr != nil {
+		t.Fatal(err, loadErr)
 	}
 	rng := rand.New(rand.NewPCG(1, 2))
 	for range 100 {
@@ -50,7 +56,7 @@ func TestManyDistinctIdentifiersAreWithinAFifth(t *testing.T) {
 		for i := range int64(2 * each) { // the first half leaves the window
 			s.Apply(testEvent(subject, subject<<32|uint64(i), testTime+i*day/each))
 		}
-		var got rules.Reading
+		var got Values
 		if s.Read(testEvent(subject, 1<<31, testTime+2*day), &got); got.Distinct < each*4/5 || got.Distinct > each*6/5 {
 			wrong++
 		}
@@ -78,12 +84,12 @@ func TestForecastIsNearTheMemoryThatIsTaken(t *testing.T) {
 func FuzzShard(f *testing.F) {
 	s, e := newTestStore(), testEvent(1, 1, testTime)
 	s.Apply(e)
-	f.Add(s.shards[e.Subject%shards].append(nil))
-	f.Fuzz(func(_ *testing.T, data []byte) {
+	f.Add(s.shards[e.Subject%shards].append(checkpoint.Append(nil, []countlog.Position{})), byte(checkpoint.Version))
+	f.Fuzz(func(_ *testing.T, data []byte, version byte) {
 		s := newTestStore()
-		if s.shards[e.Subject%shards].read(data) {
+		if s.readShard(&s.shards[e.Subject%shards], data, nil, version) {
 			s.Apply(testEvent(1, uint64(crc32.ChecksumIEEE(data)), testTime))
-			s.Read(e, &rules.Reading{})
+			s.Read(e, &Values{})
 			s.Sweep(testTime)
 		}
 	})
@@ -97,9 +103,9 @@ func TestCalendarTotalsSurviveASweepWithoutTrustedTime(t *testing.T) {
 			s := NewStore(rules.CounterShape{Only: rules.Paid, Window: window})
 			s.SetRecentBytes(1 << 20)
 			s.Apply(testEvent(1, 1, testTime))
-			s.SetClocks(0, 0)
+			s.TrustUntil(0)
 			s.Sweep(testTime)
-			var got rules.Reading
+			var got Values
 			if s.Read(testEvent(1, 2, testTime), &got); got.Amount != 100 {
 				t.Errorf("%s at UTC%+d: the total is %d, want 100", calendar, hours, got.Amount)
 			}

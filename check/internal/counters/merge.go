@@ -40,8 +40,10 @@ func (l tileList) prune(w *rules.Window, start int64) []word {
 	*buffer, kept = tiles, kept[:0]
 	slices.SortFunc(tiles, func(a, b tile) int { return cmp.Compare(a.last, b.last) })
 	for busy := 0; len(tiles) > 0; {
-		var length int
-		length, busy = mergeable(w, tiles, busy)
+		length := 1
+		if w.Calendar != "" || tiles[0].last >= start+maxLead { // or it would return to the window
+			length, busy = mergeable(w, tiles, busy)
+		}
 		mergeByCurrency(tiles[:length], l.usual)
 		for _, t := range tiles[:length] {
 			if width := t.width(l.usual); t.count > 0 {

@@ -38,8 +38,8 @@ func TestSlidingWindowIsExactUnlessItIsBusy(t *testing.T) {
 			}
 			now += rng.Int64N(pause)
 			p := plainPayment{now, rng.Int64N(1 << rng.IntN(26)), uint16(rng.IntN(12) / 10)}
-			e := &Event{Subject: 1, Payment: i, Seen: now, At: now, Amount: p.amount, Currency: p.currency, State: Qualifies}
-			var got rules.Reading
+			e := &Event{Subject: 1, Payment: i, Now: now, Seen: now, At: now, Amount: p.amount, Currency: p.currency, State: Qualifies}
+			var got Values
 			s.Read(e, &got)
 			payments = payments[max(0, len(payments)-2500):]
 			count, amount, isBusy := sumSince(payments, s.shape.Window.Start(now), p.currency)
@@ -68,13 +68,13 @@ func TestRowsInAnyOrderKeepAQuietSubjectExact(t *testing.T) {
 	s, rng := NewStore(rules.CounterShape{Window: rules.Window{Millis: 30 * day}}), rand.New(rand.NewPCG(176, 2))
 	s.KeepAll()
 	row := func(i int) *Event {
-		return &Event{Subject: 1, Payment: uint64(i), Seen: testTime, At: testTime - int64(i)*day/3, Amount: 100, State: Qualifies | IsRow}
+		return &Event{Subject: 1, Payment: uint64(i), Now: testTime, Seen: testTime, At: testTime - int64(i)*day/3, Amount: 100, State: Qualifies | IsRow}
 	}
 	for _, i := range rng.Perm(1000) {
 		s.Apply(row(i))
 	}
 	for i := range 900 {
-		var got rules.Reading
+		var got Values
 		e := row(i)
 		e.Payment, e.At = 1<<20, e.At+1
 		if s.Read(e, &got); got.Count != 90 || got.Amount != 9000 {

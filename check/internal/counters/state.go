@@ -136,6 +136,15 @@ func (e *entry) state() State { return State(e.tag) }
 
 func (e *entry) setState(s State) { e.tag = e.id()<<stateBits | uint64(s) }
 
+// isAbout reports whether an entry with the event's id is that of its payment. An id can come again after a day.
+func (e *entry) isAbout(event *Event) bool {
+	at := event.At
+	if event.Earlier.State != 0 {
+		at = event.Earlier.At
+	}
+	return event.Seen-e.seen <= day && max(at-e.at, e.at-at) <= day
+}
+
 // assumed returns the entry that the event's payment had before it was forgotten.
 func (e *Event) assumed() entry {
 	return entry{tag: e.id()<<stateBits | uint64(e.Earlier.State|sighted), seen: e.Earlier.Since, at: e.Earlier.At, amount: e.Earlier.Amount}

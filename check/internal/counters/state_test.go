@@ -9,7 +9,7 @@ import (
 func TestOnlyADenialGivesWayToAMilderAnswerThatComesLate(t *testing.T) {
 	const now = 20_000 * day
 	event := func(afterMillis int64, state State) Event {
-		return Event{Subject: 1, Payment: 1, Seen: now + afterMillis, At: now, Amount: 600, State: Qualifies | Stopped | state}
+		return Event{Subject: 1, Payment: 1, Now: now, Seen: now + afterMillis, At: now, Amount: 600, State: Qualifies | Stopped | state}
 	}
 	stepUp, denial, decline := event(0, IsFirst), event(200, IsFirst|Released), event(300, IsOutcome|Released)
 	for name, c := range map[string]struct {
@@ -26,8 +26,8 @@ func TestOnlyADenialGivesWayToAMilderAnswerThatComesLate(t *testing.T) {
 		for _, e := range c.events {
 			s.Apply(&e)
 		}
-		var got rules.Reading
-		if s.Read(&Event{Subject: 1, Payment: 2, Seen: now + second, At: now + second}, &got); got.Amount != c.want {
+		var got Values
+		if s.Read(&Event{Subject: 1, Payment: 2, Now: now, Seen: now + second, At: now + second}, &got); got.Amount != c.want {
 			t.Errorf("%s: %d is paid, want %d", name, got.Amount, c.want)
 		}
 	}

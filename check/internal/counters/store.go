@@ -100,16 +100,16 @@ func (s *Store) expiry(now int64) int64 {
 	return s.shape.Window.Start(min(now, s.trustedUntil.Load()) - maxLead)
 }
 
-// find returns the entry of an event's payment, or a zero entry. stored is nil unless the shard has it.
+// find returns the entry of an event's payment, or a zero entry. stored is its place, if the shard has one.
 func (s *Store) find(sh *shard, e *Event) (found entry, stored *entry) {
 	id := e.id()
-	if stored = sh.recent.find(id); stored != nil {
+	switch stored = sh.recent.find(id); {
+	case stored != nil && stored.isAbout(e):
 		return *stored, stored
+	case e.Earlier.State != 0 && (stored != nil || sh.recent.mayHaveForgotten(id, e.Earlier.Since, s.recentExpiry(e.Now))):
+		return e.assumed(), stored
 	}
-	if e.Earlier.State != 0 && sh.recent.mayHaveForgotten(id, e.Earlier.Since, s.recentExpiry(e.Now)) {
-		return e.assumed(), nil
-	}
-	return entry{}, nil
+	return entry{}, stored
 }
 
 // Values is what a store has about a subject.

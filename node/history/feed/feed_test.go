@@ -46,7 +46,7 @@ func newNode(t *testing.T, allowedPerSecond int) *testNode {
 
 func openNode(t *testing.T, dir, name string, allowedPerSecond int) *testNode {
 	id := decisions.NodeIDPrefix{name[1]}
-	logs, err := decisions.Open(dir, decisions.Options{Node: name, NodeID: id, Keep: time.Hour, Bytes: 1 << 26})
+	logs, err := decisions.Open(dir, decisions.Options{Node: name, Keep: time.Hour, Bytes: 1 << 26})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -96,19 +96,17 @@ func (k *Keeper) Request() *apiv1.FollowCountsRequest {
 	return &apiv1.FollowCountsRequest{Ends: k.log.Ends().Advance(countlog.Positions{k.log.Own: math.MaxInt64})}
 }
 
-// NextParts returns the next part of some runs that a sibling lacks, about two megabytes in all, and advances its request.
+// NextParts returns up to two megabytes that a sibling lacks, and advances its request.
 func (k *Keeper) NextParts(req *apiv1.FollowCountsRequest) (parts []*apiv1.FollowCountsResponse) {
 	const maxBytes = 1 << 20
 	if k.velocity == nil || req.GetEnds() == nil {
 		return nil
 	}
-	bytes := 0
-	for run, end := range k.log.Ends() {
-		if end > req.Ends[run] && bytes < maxBytes {
-			part := &apiv1.FollowCountsResponse{Run: run}
-			part.Offset, part.Frames = k.log.Part(countlog.Position{Run: run, Offset: req.Ends[run]})
-			req.Ends[run], bytes, parts = part.Offset+int64(len(part.Frames)), bytes+len(part.Frames), append(parts, part)
-		}
+	ends := k.log.Ends()
+	for bytes := 0; bytes < maxBytes && ends.BytesAfter(req.Ends) > 0; {
+		at, frames := k.log.Next(req.Ends)
+		req.Ends[at.Run], bytes = at.Offset+int64(len(frames)), bytes+len(frames)
+		parts = append(parts, &apiv1.FollowCountsResponse{Run: at.Run, Offset: at.Offset, Frames: frames})
 	}
 	return parts
 }

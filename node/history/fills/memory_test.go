@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/node/base/config"
 	"github.com/risknet/risknet/node/base/env"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
@@ -24,8 +25,9 @@ rules: [{id: a, phase: in, when: counters.c.count > 5, advice: deny, reason: {en
 		t.Fatal(err)
 	}
 	definitions := program.NeededFacts().Counters
-	refill, switches := k.checker.NewCounterRefill(definitions, payers, k.env.Now)
-	switches[0].SetCountingSince(1)
+	refill, store := k.checker.NewRefill(), check.NewCounterStore(definitions[0].CounterShape)
+	refill.Add(definitions[0], store)
+	refill.Now = k.now()
 	for n := range payers {
 		token := risk.TokenLookup{Kind: risk.KindCard, Epoch: 1, Token: risk.Token{1, byte(n >> 8), byte(n)}}
 		refill.Recount(&check.Query{
@@ -33,7 +35,8 @@ rules: [{id: a, phase: in, when: counters.c.count > 5, advice: deny, reason: {en
 			Subjects: []check.Subject{{Role: risk.RolePayer, Kind: risk.KindCard, Asked: []risk.TokenLookup{token}}},
 		}, &risk.Verdict{}, nil)
 	}
-	c := &counter{DeclaredCounter: k.registry.Get(definitions[0]), definition: definitions[0], rank: ofHub}
+	c := &counter{Counter: k.velocity.Registry().Get(definitions[0]), rank: ofHub}
+	k.velocity.Registry().SetStore(c.Counter, store)
 	c.SetStage(stage)
 	k.counters[c.ID] = c
 	return c
@@ -41,17 +44,17 @@ rules: [{id: a, phase: in, when: counters.c.count > 5, advice: deny, reason: {en
 
 func TestADroppedCounterWaitsForRoomAndDisplacesNone(t *testing.T) {
 	now := time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC)
-	e := &env.Env{Log: slog.New(slog.DiscardHandler), Now: func() time.Time { return now }}
-	checker, err := check.New(check.Config{Dynamics: check.NewVelocityCounters(1024, 0, 16<<20), Now: e.Now})
+	e := &env.Env{Config: &config.Config{Data: t.TempDir()}, Log: slog.New(slog.DiscardHandler), Now: func() time.Time { return now }}
+	checker, err := check.New(check.Config{Dynamics: check.NewVelocityCounters(1, 0, 0), Now: e.Now})
 	if err != nil {
 		t.Fatal(err)
 	}
-	k := Open(e, checker, "")
+	k := Open(e, checker, "", 1<<20)
 	k.OnFilled = func() {}
 	k.isStarting.Store(false)
-	inUse, added := addCounter(t, k, "1h", 20_000, check.CounterReady), addCounter(t, k, "30d", 200, check.CounterFilling)
+	inUse, added := addCounter(t, k, "1h", 40_000, check.CounterReady), addCounter(t, k, "30d", 200, check.CounterFilling)
 	inUse.Store().Sweep(k.now())
-	k.budget = inUse.Store().Bytes() + 1
+	k.velocity.SetRoom(inUse.Store().Bytes()+1, 0)
 	expect := func(when string, want check.CounterStage) {
 		t.Helper()
 		k.fitMemory()

@@ -24,7 +24,7 @@ func (n *testNode) replayOutcomes(t *testing.T, onReport func(*apiv1.Decision, c
 	if err != nil {
 		t.Fatal(err)
 	}
-	replay := NewReplay("acme", 0, &rules.NeededFacts{Today: true}, func(a *Archive) { a.OnReport = onReport })
+	replay := NewReplay("acme", 0, &rules.NeededFacts{Counters: []*rules.Counter{{Only: rules.Paid}}}, func(a *Archive) { a.OnReport = onReport })
 	for _, record := range slices.Backward(records) {
 		replay.Add(record, nil, func(id, institution string) *apiv1.Decision {
 			d, err := n.FindWithOutcomes(t.Context(), id, institution)

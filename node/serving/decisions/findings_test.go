@@ -17,7 +17,7 @@ import (
 
 func openNode(t testing.TB, dir string, o Options) *testNode {
 	t.Helper()
-	node := &testNode{now: startTime, idPart: o.NodeID}
+	node := &testNode{now: startTime}
 	o.Node = cmp.Or(o.Node, "n1")
 	o.Keep, o.Logger = 180*24*time.Hour, slog.New(slog.DiscardHandler)
 	o.Now = func() time.Time { return time.UnixMilli(node.now) }

@@ -30,7 +30,7 @@ func newTestNode(t testing.TB, name string) *testNode {
 	t.Helper()
 	node := &testNode{now: startTime, idPart: NodeIDPrefix([]byte(name + "----"))}
 	logs, err := Open(t.TempDir(), Options{
-		Node: name, NodeID: node.idPart, Keep: 180 * 24 * time.Hour, Bytes: 1 << 30, Now: func() time.Time { return time.UnixMilli(node.now) },
+		Node: name, Keep: 180 * 24 * time.Hour, Bytes: 1 << 30, Now: func() time.Time { return time.UnixMilli(node.now) },
 	})
 	if err != nil {
 		t.Fatal(err)

@@ -79,13 +79,6 @@ func connect(t testing.TB, nodes ...*testNode) {
 	}
 }
 
-func (node *testNode) countCopies(t testing.TB) {
-	t.Helper()
-	if err := node.CountCopiedOutcomes(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-}
-
 // mustWait also requires a decision in the result, because the libraries of v0.10.0 take none for a refusal.
 func (node *testNode) mustWait(t *testing.T, o *apiv1.PaymentOutcome) {
 	t.Helper()
@@ -119,8 +112,8 @@ func newSibling(t *testing.T, name string) *sibling {
 }
 
 func (n *sibling) start() {
-	n.testNode = openNode(n.t, n.dir, Options{Node: n.name, NodeID: NodeIDPrefix([]byte(n.name + "--")), Bytes: 1 << 30, UnfinishedBytes: 1 << 16})
-	n.Siblings = &testSiblings{isSilent: true}
+	n.testNode = openNode(n.t, n.dir, Options{Node: n.name, Bytes: 1 << 30, UnfinishedBytes: 1 << 16})
+	n.idPart, n.Siblings = NodeIDPrefix([]byte(n.name+"--")), &testSiblings{isSilent: true}
 	n.OnAuthorization = func(d *apiv1.Decision, result string, _ payment.Counted) {
 		if result == "declined" {
 			n.freed = append(n.freed, d.Id)
@@ -206,7 +199,6 @@ func exchange(nodes ...*sibling) {
 		for _, other := range nodes {
 			n.copyFrom(n.t, other.testNode)
 		}
-		n.countCopies(n.t)
 	}
 }
 
@@ -378,51 +370,17 @@ func TestRefundThatIsDeclinedAtTwoNodesIsDeclinedOnce(t *testing.T) {
 	}
 }
 
-func TestOnlyTheDecidingNodeCountsACopiedOutcome(t *testing.T) {
+// The others get the correction with its counts.
+func TestOnlyTheReceivingNodeCountsAnOutcome(t *testing.T) {
 	n1, n2 := newSiblings(t)
-	n3 := newSibling(t, "n3")
 	pre, in := n1.at(10).check(), n1.at(20).check(inPhaseIn)
-	exchange(n1, n2, n3)
+	exchange(n1, n2)
 	n2.at(30).mustStore(of42("declined"), 2)
-	for range 2 {
-		exchange(n1, n2, n3)
-	}
-	expectEqual(t, "freed at the deciding node", distinct(n1.freed), pre, in)
-	expectEqual(t, "declines at the deciding node", distinct(n1.setbacks), in+"/0")
-	expectEqual(t, "declines at the receiving node", n2.setbacks, in+"/0")
-	expectEqual(t, "counted at the third node", slices.Concat(n3.freed, n3.setbacks))
-}
-
-func TestDeclineThatIsCopiedInTwoPartsCountsOnce(t *testing.T) {
-	n1, n2 := newSiblings(t)
-	pre, in := n1.at(10).check(), n1.at(20).check(inPhaseIn)
-	batch := &outcomeBatch{archive: n2.at(30).Archive, institution: "acme"}
-	for _, id := range []string{pre, in} {
-		batch.store(&apiv1.PaymentOutcome{DecisionId: id, TransactionId: "42", Result: "declined", AtMs: n2.now}, n2.now, id == pre)
-		exchange(n1, n2)
-	}
-	expectEqual(t, "declines", distinct(n1.setbacks), in+"/0")
-}
-
-// Without a transaction id, the counters cannot recognize a repeated correction.
-func TestFindingWithoutATransactionIDChangesTheCountersAtOneNode(t *testing.T) {
-	n1, n2 := newSiblings(t)
-	id := n1.at(10).check(func(q *check.Query) { q.Payment.TransactionID = "" })
+	n2.at(40).mustStore(of42("confirmed_fraud"), 2)
 	exchange(n1, n2)
-	n2.at(20).mustStore(&apiv1.PaymentOutcome{DecisionId: id, Result: "confirmed_fraud"}, 1)
-	exchange(n1, n2)
-	expectEqual(t, "findings", slices.Concat(n1.findings, n2.findings), "confirmed_fraud")
-}
-
-func TestCopiedDeclineDoesNotFreeALaterRetry(t *testing.T) {
-	n1, n2 := newSiblings(t)
-	first := n1.at(10).check()
-	exchange(n1, n2)
-	n2.at(20).mustStore(of42("declined"), 1)
-	n1.at(5010).check()
-	exchange(n1, n2)
-	expectEqual(t, "freed", n1.freed)
-	expectEqual(t, "declines", n1.setbacks, first+"/0")
+	expectEqual(t, "freed", distinct(n2.freed), pre, in)
+	expectEqual(t, "setbacks", n2.setbacks, in+"/0", pre)
+	expectEqual(t, "counted at the deciding node", slices.Concat(n1.freed, n1.setbacks, n1.findings))
 }
 
 func TestSearchesDoNotDependOnTheOrderOfTheCopies(t *testing.T) {
@@ -444,7 +402,6 @@ func TestSearchesDoNotDependOnTheOrderOfTheCopies(t *testing.T) {
 		for _, i := range order {
 			copyLog(t, n3.logs.copiedLogs()[i], n2.logs.copiedLogs()[i])
 			n3.logs.keepEarlierFindings(t.Context()) // as after a restart
-			n3.countCopies(t)
 		}
 		n3.expectResults(t, fraud, "approved confirmed_fraud")
 		for req, count := range searches {

@@ -57,7 +57,7 @@ func newStoryNode(t *testing.T, number byte, tableBytes int, told *[]string) *st
 
 func (n *storyNode) start(now int64) {
 	n.testNode = openNode(n.t, n.dir, Options{
-		Node: fmt.Sprint("n", n.number), NodeID: NodeIDPrefix{n.number}, Bytes: 1 << 30, UnfinishedBytes: n.tableBytes,
+		Node: fmt.Sprint("n", n.number), Bytes: 1 << 30, UnfinishedBytes: n.tableBytes,
 	})
 	n.now, n.recorder = now, NewRecorder(NodeIDPrefix{n.number}, n.logs, 1_000_000)
 	n.recorder.lastCounter.Store(n.checks * grantSize)
@@ -142,7 +142,6 @@ func (n *storyNode) reportWith(sibling *storyNode, o *apiv1.PaymentOutcome) (isF
 	}
 	n.tell(o, results[0].Decisions, results[0].Err)
 	sibling.copyFrom(n.t, n.testNode)
-	sibling.countCopies(n.t)
 	return isFromTable
 }
 
