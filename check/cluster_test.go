@@ -111,6 +111,8 @@ func (c *cluster) load(i int, files map[uint64][]byte) {
 // copyTo gives a node the checkpoints of the next one.
 func (c *cluster) copyTo(i int) { c.load(i, c.checkpoints((i+1)%len(c.nodes))) }
 
+const allRecords = 1 << 30
+
 // deliver passes at most this many records, and each of them twice.
 func (c *cluster) deliver(from, to, records int) {
 	for ; records > 0; records-- {
@@ -118,8 +120,11 @@ func (c *cluster) deliver(from, to, records int) {
 		if len(frames) == 0 {
 			return
 		}
+		if records < allRecords/2 {
+			frames = countlog.NextFrame(frames)
+		}
 		for range 2 {
-			c.must(c.nodes[to].Receive(at, countlog.NextFrame(frames), func(*Query) {}))
+			c.must(c.nodes[to].Receive(at, frames, func(*Query) {}))
 		}
 	}
 }
@@ -129,7 +134,7 @@ func (c *cluster) exchange() {
 	for from := range c.nodes {
 		for to := range c.nodes {
 			if from != to && from != c.cutOff && to != c.cutOff {
-				c.deliver(from, to, 1<<30)
+				c.deliver(from, to, allRecords)
 			}
 		}
 	}
@@ -161,7 +166,7 @@ func (c *cluster) check(q *Query, node int) {
 	mustCheck(c.t, c.single, &same)
 	mustCheck(c.t, c.nodes[node], q)
 	for kind := range q.Facts().ByKind {
-		if got, want := q.Facts().ByKind[kind].Moves, same.Facts().ByKind[kind].Moves; got != want {
+		if got, want := q.Facts().ByKind[kind].Moves, same.Facts().ByKind[kind].Moves; got != want && !q.IsPast { // that may precede the windows
 			c.t.Fatalf("payment %s, %s:\ngot  %+v\nwant %+v", q.Payment.TransactionID, risk.Kind(kind), got, want)
 		}
 	}

@@ -113,7 +113,9 @@ func (w *workspace) addUses(q *Query, c *usedCounter) {
 		}
 		use.isPayer, use.isOnlyCounted = s.IsPayer(), share&shareMoney == 0
 		countsAttempts := c.IsBuiltIn && (c.Only == rules.Attempts && !c.HasDistinct || c.Only == rules.Declined)
-		if share != 0 && (countsAttempts || !use.isOnlyCounted) && (c.Only != rules.Suspicious || use.isPayer) {
+		use.isRead = use.isRead && (countsAttempts || !use.isOnlyCounted)
+		// A device that is only counted may stand for the payer of the next payment.
+		if share != 0 && (c.IsBuiltIn && !c.HasDistinct || !use.isOnlyCounted) && (c.Only != rules.Suspicious || use.isPayer) {
 			w.addUse(q, c, use, w.partsOf(q, c, i, second), share)
 		}
 	}

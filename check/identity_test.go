@@ -18,7 +18,9 @@ func newPayerQuery(phone, card, device, payee int) *Query {
 		}
 		subject := Subject{Kind: kind, Role: role}
 		for epoch := range risk.Epoch(2) {
-			subject.Asked = append(subject.Asked, risk.TokenLookup{Kind: kind, Epoch: epoch + 1, Token: keyNumber(number<<8 | int(epoch)).Token})
+			token := keyNumber(number<<8 | int(epoch)).Token
+			copy(token[:], token[8:]) // the counters use the first half
+			subject.Asked = append(subject.Asked, risk.TokenLookup{Kind: kind, Epoch: epoch + 1, Token: token})
 		}
 		q.Subjects = append(q.Subjects, subject)
 	}

@@ -28,7 +28,7 @@ var (
 	modelRules = verdictRules + readingRules("payer payee device merchant", "count_1h parties_1h paid_count_today habit_payments") +
 		readingRules("payer", "count_1m count_30d signs_7d")
 	allFactRules = verdictRules + readingRules("payer ip device account merchant", "count_ parties_ paid_count_today habit_payments") +
-		readingRules("payer ip device account merchant", "declined_count_ fraud_count_ refund_count_") + readingRules("payer account", "signs_7d")
+		readingRules("payer ip device account merchant", "declined_count_ fraud_count_ refund_count_") + readingRules("payer", "signs_7d")
 )
 
 const (
@@ -92,16 +92,17 @@ type modelPayment struct {
 	amount                               int64   // the one that counts
 	currency                             string
 	hasPre, hasIn, isRefused, isApproved bool
+	isUsual, isSign                      bool
 	entries                              map[modelSubject]*modelEntry
 }
 
 // modelEntry is a payment as one subject has counted it.
 type modelEntry struct {
-	payment                             *modelPayment
-	party                               modelSubject // zero for none
-	standIn                             modelSubject // the party until the payer was named; a busy subject keeps it
-	at                                  int64
-	isUsual, isDenied, declined, isSign bool
+	payment         *modelPayment
+	party           modelSubject // zero for none
+	standIn         modelSubject // the party until the payer was named; a busy subject keeps it
+	at              int64
+	isUsual, isSign bool
 }
 
 type modelSetback struct {
@@ -184,70 +185,59 @@ func (p *modelPayment) secondAmount() int64 {
 
 // add counts a check, and returns its payment.
 func (m *model) add(q *Query, now int64) *modelPayment {
-	amount, isDenied := q.Payment.Amount, q.Payment.MCC == deniedMCC
+	amount, isDenied, isLarge := q.Payment.Amount, q.Payment.MCC == deniedMCC, q.Payment.MCC == largeMCC
 	p := m.repeated(q)
-	if p == nil {
+	isRetry := p != nil
+	if !isRetry {
 		p = &modelPayment{amount: amount, currency: q.Payment.Currency, entries: map[modelSubject]*modelEntry{}}
 		m.orders[q.Payment.TransactionID] = append(m.orders[q.Payment.TransactionID], p)
 	}
 	p.account, p.merchant = max(p.account, numberOf(&q.Subjects[accountAt])), max(p.merchant, numberOf(&q.Subjects[merchantAt]))
-	oldAmount, isIgnored := p.amount, isDenied && amount != p.amount || p.isApproved
-	if !isIgnored {
+	oldAmount, moves := p.amount, false
+	if isIgnored := isDenied && amount != p.amount || p.isApproved; !isIgnored {
 		p.amounts, p.hasIn = append(p.amounts, amount), p.hasIn || q.Payment.Phase == risk.PhaseIn
 		p.hasPre = p.hasPre || q.Payment.Phase == risk.PhasePre
+		passesAgain := p.isUsual && !p.isRefused && !isLarge
+		moves, p.isSign = isRetry && !isDenied && !passesAgain, p.isSign || isLarge && (p.isUsual || !isRetry)
 		if amount >= p.amount || p.isRefused {
-			p.amount, p.isRefused = amount, isDenied
+			p.amount = amount
 		}
+		p.isRefused, p.isUsual = isDenied, !isDenied && !isLarge
 	}
 	for i := range q.Subjects {
 		s, isCounted := modelSubjectOf(q, i)
-		e, isRetry := p.entries[s]
-		if party := counterpartyOf(q, i); isRetry && party != e.party {
-			e.standIn, e.party = e.party, party
-		}
-		if !isCounted || isRetry && isIgnored {
+		if !isCounted {
 			continue
 		}
-		if !isRetry {
+		e := p.entries[s]
+		if e == nil {
 			e = &modelEntry{payment: p, party: counterpartyOf(q, i), at: countingTime(q, now)}
 			p.entries[s], m.lists[s] = e, append(m.lists[s], e)
+		} else if party := counterpartyOf(q, i); party != e.party {
+			e.standIn, e.party = e.party, party
 		}
-		wasUsual := e.isUsual
-		e.isUsual = !isDenied && q.Payment.MCC != largeMCC
-		if passesAgain := wasUsual && !e.declined && e.isUsual; isRetry && !isDenied && !passesAgain {
-			if e.isSign && e.at/dayMillis != now/dayMillis {
-				m.addSign(s, e.at, -1)
-				m.addSign(s, now, 1)
-			}
+		m.weigh(s, e, oldAmount, -1, now)
+		if e.isUsual, e.isSign = p.isUsual, p.isSign; moves {
 			e.at = now
 		}
-		e.isDenied, e.declined = isDenied, false
-		if !e.isSign && q.Payment.MCC == largeMCC && (wasUsual || !isRetry) {
-			e.isSign = true
-			m.addSign(s, e.at, 1)
-		}
-		h := m.habit(s, p.currency, now)
-		if wasUsual {
-			h.add(oldAmount, -1)
-		}
-		if e.isUsual {
-			h.add(p.amount, 1)
-		}
-		if e.isUsual {
-			h.last = max(h.last, e.at)
-		}
+		m.weigh(s, e, p.amount, 1, now)
 	}
 	return p
 }
 
+// weigh adds a payment to the habit and the signs of a subject, or takes it out.
+func (m *model) weigh(s modelSubject, e *modelEntry, amount, sign, now int64) {
+	if h := m.habit(s, e.payment.currency, now); e.isUsual {
+		h.add(amount, sign)
+		h.last = max(h.last, e.at)
+	}
+	if e.isSign {
+		m.signsByDay[modelDay{s, e.at / dayMillis}] += sign
+	}
+}
+
 func (m *model) decline(p *modelPayment) {
-	if p.isApproved {
-		return
-	}
-	p.isRefused = true
-	for _, e := range p.entries {
-		e.declined = true
-	}
+	p.isRefused = !p.isApproved
 }
 
 func (m *model) addSetback(q *Query, kind rules.Setback, at int64) *modelSetback {
@@ -300,7 +290,7 @@ func (m *model) facts(q *Query, s modelSubject, now int64, eighths time.Duration
 				v.Amount[w] += amount
 			}
 		}
-		if e.at >= midnight && !e.isDenied && !e.declined {
+		if e.at >= midnight && !e.payment.isRefused {
 			v.PaidCountToday++
 			v.PaidAmountToday += amount
 		}
@@ -346,10 +336,6 @@ func (m *model) facts(q *Query, s modelSubject, now int64, eighths time.Duration
 		v.Spread = int64(math.Sqrt(max(0, float64(h.squares)-float64(h.sum)*float64(h.sum)/float64(h.count)) / float64(h.count-1)))
 	}
 	return v
-}
-
-func (m *model) addSign(s modelSubject, at, change int64) {
-	m.signsByDay[modelDay{s, at / dayMillis}] += change
 }
 
 // signs returns the number of an account's signs in the last seven UTC days, at most two of each.
@@ -399,22 +385,15 @@ func (e *estimates) compare(got, exact, longer *rules.Velocity, amount int64) st
 		return "paid today"
 	case got.Payments != exact.Payments || got.Mean != exact.Mean || !isNearlyEqual(got.Spread, exact.Spread) || got.Excess != excess:
 		return "habit"
-	case got.StolenCardSigns != exact.StolenCardSigns:
-		return "signs_7d"
 	}
 	return ""
 }
 
-// payerOf returns the facts that the payer of a checked query must have, given those of its kinds.
-func payerOf(q *Query) rules.Velocity {
-	want, other := q.Facts().ByKind[risk.KindAccount].Moves, q.Facts().ByKind[risk.KindDevice].Moves
-	if numberOf(&q.Subjects[accountAt]) == placeholder {
-		clear(other.Parties[:]) // those of a device are payers
-		return other
+// payerOf returns the facts of a payer, given those of its account and its device.
+func payerOf(account, device rules.Velocity) rules.Velocity {
+	for w := range account.Count {
+		account.Count[w] = max(account.Count[w], device.Count[w])
+		account.Setbacks.DeclinedCount[w] = max(account.Setbacks.DeclinedCount[w], device.Setbacks.DeclinedCount[w])
 	}
-	for w := range want.Count {
-		want.Count[w] = max(want.Count[w], other.Count[w])
-		want.Setbacks.DeclinedCount[w] = max(want.Setbacks.DeclinedCount[w], other.Setbacks.DeclinedCount[w])
-	}
-	return want
+	return account
 }

@@ -3,7 +3,9 @@ package check
 import (
 	"flag"
 	"fmt"
+	"maps"
 	"math/rand/v2"
+	"slices"
 	"testing"
 	"time"
 
@@ -72,6 +74,7 @@ func (r *modelRun) compare(q *Query, n int) {
 	if m.repeated(q) != nil {
 		r.repeats++
 	}
+	bounds := map[int][2]rules.Velocity{}
 	for i := range q.Subjects {
 		s, isCounted := modelSubjectOf(q, i)
 		got := &facts.ByKind[s.kind].Moves
@@ -84,7 +87,6 @@ func (r *modelRun) compare(q *Query, n int) {
 		}
 		r.readings++
 		exact, longer := m.facts(q, s, now, 0), m.facts(q, s, now, 1)
-		exact.StolenCardSigns = m.signs(s, now)
 		// A busy subject cannot tell whether a repetition's counterparty has come with this payment or with another
 		// in the same seconds.
 		if own := m.repeated(q); own != nil && own.entries[s] != nil {
@@ -95,12 +97,34 @@ func (r *modelRun) compare(q *Query, n int) {
 				}
 			}
 		}
+		bounds[i] = [2]rules.Velocity{exact, longer}
 		if fact := r.parties.compare(got, &exact, &longer, q.Payment.Amount); fact != "" {
 			r.t.Fatalf("check %d, %+v, %+v: %s is wrong:\ngot  %+v\nfrom %+v\nto   %+v", n, q.Payment, s, fact, *got, exact, longer)
 		}
 	}
-	if got, want := facts.ByRole[risk.RolePayer].Moves, payerOf(q); got != want {
-		r.t.Fatalf("check %d: the payer has\n%+v, want\n%+v", n, got, want)
+	r.comparePayer(q, bounds, n)
+}
+
+// comparePayer gets the exact and the longer windows of the subjects that were compared.
+func (r *modelRun) comparePayer(q *Query, bounds map[int][2]rules.Velocity, n int) {
+	got, device := q.Facts().ByRole[risk.RolePayer].Moves, bounds[deviceAt]
+	account, hasAccount := modelSubjectOf(q, accountAt)
+	for _, i := range []int{accountAt, deviceAt} {
+		if _, isCounted := modelSubjectOf(q, i); q.IsPast || isCounted && !slices.Contains(slices.Collect(maps.Keys(bounds)), i) {
+			return
+		}
+	}
+	exact, longer := payerOf(bounds[accountAt][0], device[0]), payerOf(bounds[accountAt][1], device[1])
+	if !hasAccount {
+		exact, longer = device[0], device[1]
+		got.Parties = exact.Parties // those of a device are payers
+	}
+	fact := new(estimates).compare(&got, &exact, &longer, q.Payment.Amount)
+	if hasAccount && got.StolenCardSigns != r.model.signs(account, *r.now) {
+		fact = "signs_7d"
+	}
+	if fact != "" {
+		r.t.Fatalf("check %d: the payer's %s is wrong:\ngot  %+v\nfrom %+v\nto   %+v", n, fact, got, exact, longer)
 	}
 }
 

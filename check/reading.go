@@ -77,7 +77,7 @@ func (w *workspace) readCounter(c *usedCounter) (hasLost bool) {
 				w.raise(&merged.Count, v.Count, v.Lost.Count)
 				w.raise(&merged.Amount, v.Amount, v.Lost.Amount)
 			}
-			hasLost = hasLost || v.Lost.Count > 0
+			hasLost = hasLost || v.IsIncomplete
 		}
 		uses = uses[keys:]
 	}
@@ -122,7 +122,7 @@ func (w *workspace) readIdentifier(c *usedCounter, uses []counterUse, all *count
 func addValues(sum, v *counters.Values) {
 	count, amount := sum.Count+v.Count, addCapped(sum.Amount, v.Amount)
 	mergeReading(&sum.Reading, &v.Reading)
-	sum.Count, sum.Amount = count, amount
+	sum.Count, sum.Amount, sum.IsIncomplete = count, amount, sum.IsIncomplete || v.IsIncomplete
 	sum.Habit.Add(&v.Habit)
 	sum.Lost = counters.Lost{Count: sum.Lost.Count + v.Lost.Count, Amount: addCapped(sum.Lost.Amount, v.Lost.Amount)}
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/risknet/risknet/check/internal/attempts"
 	"github.com/risknet/risknet/check/internal/counters"
 	"github.com/risknet/risknet/check/internal/legacy"
+	"github.com/risknet/risknet/internal/sys/prefetch"
 	"github.com/risknet/risknet/rules"
 )
 
@@ -19,8 +20,9 @@ type Refill struct {
 	// Now is the time that the replay of decisions has reached.
 	Now int64
 
-	live    *Checker
-	skipped map[uint64]bool
+	live           *Checker
+	skipped        map[uint64]bool
+	convertedUntil int64
 }
 
 // NewRefill returns a refill without counters.
@@ -72,13 +74,25 @@ type OldFiles = legacy.Files
 // FindOldFiles lists them.
 var FindOldFiles = legacy.Find
 
-// Convert returns the contents of some built-in counters, by ID, and takes the payments of the last day. A counter is
-// left out if the files say that it has lost payments, unless keepsAll is set. The present is between two times.
-func (r *Refill) Convert(ctx context.Context, files *OldFiles, definitions []*rules.Counter, keepsAll bool, earliest, latest int64) (map[uint64]*CounterStore, error) {
-	return files.Convert(ctx, definitions, keepsAll, earliest, latest, func(order uint64, a *attempts.Attempt) {
+// Convert returns the contents of some built-in counters, by ID, and takes the payments of the last day. The present is
+// between two times.
+func (r *Refill) Convert(ctx context.Context, files *OldFiles, definitions []*rules.Counter, earliest, latest int64) (map[uint64]*CounterStore, error) {
+	r.convertedUntil = files.Until
+	return files.Convert(ctx, definitions, earliest, latest, func(order uint64, a *attempts.Attempt) {
 		r.config.Dynamics.payments.Put(order, a, a.FirstAt())
 		r.keepAttempt(order, a)
 	})
+}
+
+// isConverted reports whether the old files have the approval that has followed a stored check. That check would pass for
+// the next payment of its order.
+func (r *Refill) isConverted(c attempts.Check, lines *prefetch.List) bool {
+	if r == nil || c.Now > r.convertedUntil {
+		return false
+	}
+	c.IsLater = true
+	a := r.config.Dynamics.payments.Identify(&c, lines)
+	return a.Has(attempts.Approved) && a.FirstAt() <= c.Now
 }
 
 // maxPausedBytes of the log are replayed in about a millisecond.

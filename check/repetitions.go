@@ -115,6 +115,7 @@ func currencyOf(text string) uint16 {
 func (w *workspace) identifyPayment(q *Query) {
 	d, e := w.checker.config.Dynamics, &w.record.event
 	if w.attempt.Order != 0 {
+		w.attempt.IsLater = w.attempt.IsLater || d.refilled.isConverted(w.attempt, &w.counting.lines)
 		w.earlier = d.payments.Identify(&w.attempt, &w.counting.lines)
 	}
 	if e.Payment = w.attempt.Hash; e.Payment == 0 {

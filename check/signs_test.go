@@ -40,7 +40,7 @@ func newSinglePayerTest(t *testing.T) *singlePayerTest {
 // pay checks a payment, and returns the number of signs that the payer had before it, up to two.
 func (st *singlePayerTest) pay(id string, amount int64, channel string) int {
 	st.Helper()
-	st.query.Subjects = []Subject{st.payer}
+	st.query.Subjects = []Subject{st.payer, numberedSubject(risk.KindDevice, risk.RoleOther, 1)}
 	st.query.Payment = risk.Payment{TransactionID: id, Amount: amount, Currency: "CNY", Phase: risk.PhaseIn, Channel: channel}
 	var v risk.Verdict
 	if err := st.checker.Check(&st.query, &v); err != nil {

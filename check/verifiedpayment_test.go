@@ -92,7 +92,7 @@ func TestPlaceholderDeviceNeedsNoVerification(t *testing.T) {
 	const device, verified, stranger, placeholder = 2, 3, 8, 9
 	source := newTestSource()
 	c := newChecker(t, source, 0, Config{Nobody: func(_ *Query, _ int, lookup *risk.TokenLookup) (Note, bool) {
-		return Note{}, lookup.Token == keyNumber(placeholder<<8).Token
+		return Note{}, lookup.Token == newPayerQuery(0, 0, placeholder, 0).Subjects[0].Asked[0].Token
 	}})
 	batch := source.list()
 	batch.Protocol, batch.Rules = risk.FirstProtocolWithDuties, []RuleSet{{1, []byte(largeRule)}}

@@ -56,6 +56,9 @@ var removedOnPurpose = []string{
 	"entry",
 	// This was a prefix in the source, not a metric.
 	"risknet_own_",
+	// Only siblings called these. They now exchange the count log.
+	"/risknet.v1.Siblings/FollowPayments",
+	"/risknet.v1.Siblings/ListCounters",
 }
 
 // requiredNames returns the lines of a released file that must still exist.

@@ -224,8 +224,8 @@ func compareReadings(id string, got, want *apiv1.Decision) (differences []string
 	if got.Answer.Advice != want.Answer.Advice || got.Answer.GetLimitAmount() != want.Answer.GetLimitAmount() || got.Answer.Stale {
 		report(got.Answer, want.Answer)
 	}
-	if !slices.EqualFunc(got.Facts, want.Facts, haveSameLongWindows) {
-		report(got.Facts, want.Facts)
+	if !slices.EqualFunc(factsOfRules(got), factsOfRules(want), func(a, b *apiv1.Facts) bool { return proto.Equal(a, b) }) {
+		report(factsOfRules(got), factsOfRules(want))
 	}
 	if len(got.Counters) != len(want.Counters) {
 		report(got.Counters, want.Counters)
@@ -239,15 +239,35 @@ func compareReadings(id string, got, want *apiv1.Decision) (differences []string
 	return differences
 }
 
-// haveSameLongWindows ignores the windows of one and ten minutes, which may pass while the test runs.
-func haveSameLongWindows(a, b *apiv1.Facts) bool {
-	a, b = proto.CloneOf(a), proto.CloneOf(b)
-	for _, f := range []*apiv1.Facts{a, b} {
-		for _, windows := range [][]int64{f.Count, f.Amount, f.Parties, f.DeclinedCount, f.FraudCount, f.RefundCount, f.RefundAmount} {
-			clear(windows[:min(2, len(windows))])
+// factsOfRules returns the facts that the recorded rules read, without the windows of one and ten minutes, which may pass
+// while the test runs. [TestOpenReleasedData] also compares the facts that v0.10.0 has counted besides.
+func factsOfRules(d *apiv1.Decision) (all []*apiv1.Facts) {
+	windowNames := []string{"1m", "10m", "1h", "24h", "7d", "30d"}
+	for _, f := range d.Facts {
+		f = proto.CloneOf(f)
+		isRead := func(names ...string) bool {
+			return slices.ContainsFunc(names, func(name string) bool { return strings.Contains(historyHubRules, f.About+"."+name) })
 		}
+		for windows, names := range map[*[]int64][2]string{
+			&f.Count: {"count", "amount"}, &f.Amount: {"count", "amount"}, &f.Parties: {"parties"}, &f.DeclinedCount: {"declined_count"},
+			&f.FraudCount: {"fraud_count"}, &f.RefundCount: {"refund_count"}, &f.RefundAmount: {"refund_amount"},
+		} {
+			*windows = append(*windows, make([]int64, len(windowNames)-len(*windows))...)
+			for i, window := range windowNames {
+				if i < 2 || !isRead(names[0]+"_"+window, names[1]+"_"+window) {
+					(*windows)[i] = 0
+				}
+			}
+		}
+		if !isRead("habit_payments") {
+			f.HabitPayments, f.HabitMean, f.HabitSpread, f.Excess, f.PaidCountToday, f.PaidAmountToday = 0, 0, 0, 0, 0, 0
+		}
+		if !isRead("signs_7d") {
+			f.Signs = 0
+		}
+		all = append(all, f)
 	}
-	return proto.Equal(a, b)
+	return all
 }
 
 // isSameLater compares two readings of a counter, whose ages may have grown by the elapsed seconds.

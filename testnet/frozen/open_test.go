@@ -271,6 +271,15 @@ func withoutTypes(facts []Fact, types ...string) []Fact {
 // wantFacts fails unless each recorded fact is unchanged. New fields are allowed.
 func (n *openedRelease) wantFacts(t *testing.T, facts []Fact) {
 	t.Helper()
+	others := withoutTypes(facts, factCounters, factPaidToday)
+	if n.compareFacts(t, others); len(others) < len(facts) {
+		n.convertEveryFact(t)
+		n.compareFacts(t, slices.DeleteFunc(slices.Clone(facts), func(f Fact) bool { return len(withoutTypes([]Fact{f}, factCounters, factPaidToday)) > 0 }))
+	}
+}
+
+func (n *openedRelease) compareFacts(t *testing.T, facts []Fact) {
+	t.Helper()
 	currentFacts, err := survey(await.Context(t), n.hub, n.localClient, n.now()) // reads the state as facts
 	if err != nil {
 		t.Fatal(err)

@@ -159,6 +159,7 @@ type openedRelease struct {
 	now              func() time.Time
 	addresses        sync.Map // configured address -> actual address
 	profiles         string   // directory of the profiles
+	stop             func()   // stops the node that was started last
 }
 
 // open starts a node with a release's keys, after calling fill to provide its data. The node's
@@ -224,12 +225,13 @@ func (n *openedRelease) serve(t *testing.T, cfg config.Config) {
 	go func() {
 		done <- node.Serve(ctx, cfg, env, discardLog, func(running *node.Node) { opened <- running })
 	}()
-	t.Cleanup(func() {
+	n.stop = sync.OnceFunc(func() {
 		cancel()
 		if err := <-done; err != nil {
 			t.Errorf("the node ended: %v", err)
 		}
 	})
+	t.Cleanup(n.stop)
 	var running *node.Node
 	for deadline := time.Now().Add(await.Patience); ; {
 		select {

@@ -1,6 +1,9 @@
 package counters
 
 import (
+	"math/bits"
+
+	"github.com/risknet/risknet/check/internal/attempts"
 	"github.com/risknet/risknet/check/internal/lists"
 	"github.com/risknet/risknet/rules"
 )
@@ -71,18 +74,70 @@ func (s *Store) AddHabit(subject uint64, h Habit, now int64) {
 // convertedParty spreads the 31 bits that were saved of a counterparty.
 func convertedParty(party uint32) uint32 { return max(1, uint32(mix(uint64(party<<1)))) }
 
-// unnamedParties turns a subject into the key, in the same shard, of the counterparties of which only an estimate was
-// saved. They cannot be recognized when they return, so a rule reads the larger of both numbers.
-const unnamedParties = 0x756e6e616d6564 * shards
+// UnnamedParties turns a subject into the key, in the same shard, of the counterparties of which only an estimate was
+// saved, which counts like payments, or a short hash. They cannot be recognized when they return, so a rule reads the
+// largest of these numbers.
+const UnnamedParties = 0x756e6e616d6564 * shards
 
-// AddParty adds a counterparty to a converted store. One that is not named only needs a number of its own.
+// AddParty adds a counterparty to a converted store.
 func (s *Store) AddParty(subject uint64, party uint32, isNamed bool, at, now int64) {
 	sh := s.lock(subject)
 	defer sh.mu.Unlock()
 	if !isNamed {
-		subject ^= unnamedParties
+		subject ^= UnnamedParties
 	}
 	if at >= s.expiry(now) {
 		sh.sight(subject, convertedParty(party), at, s.expiry(now))
 	}
+}
+
+// OldBounds has the upper bounds of the payments that were evicted before the conversion. The subjects were divided into
+// parts by their hashes. The keys are the number of parts, which has followed the memory, and the index.
+type OldBounds map[uint64]map[uint64][]OldSketch
+
+// OldSketch is a count-min sketch of one period.
+type OldSketch struct {
+	Last    int64 // the time of its newest payment
+	IsCount bool
+	Cells   [256]uint16 // ten digits below their exponent
+}
+
+// SetLost tells a converted store which payments it lacks.
+func (s *Store) SetLost(until int64, bounds OldBounds) {
+	s.old = oldLoss{until, bounds}
+	s.lostUntil.Store(until)
+}
+
+type oldLoss struct {
+	Until  int64
+	Bounds OldBounds
+}
+
+// addTo adds what a subject may have lost since a time.
+func (old *oldLoss) addTo(lost *Lost, e *Event, start int64) {
+	subject := unmix(e.Subject) // see Key
+	for parts, byIndex := range old.Bounds {
+		index, _ := bits.Mul64(attempts.MixBits(subject), parts)
+		for i := range byIndex[index] {
+			if k := &byIndex[index][i]; k.Last >= start && k.IsCount {
+				lost.Count += k.read(subject, 0)
+			} else if k.Last >= start {
+				lost.Amount = addCapped(lost.Amount, k.read(subject, e.Currency))
+			}
+		}
+	}
+}
+
+func (k *OldSketch) read(subject uint64, currency uint16) int64 {
+	const digits, maxExponent = 10, 47
+	hash := attempts.MixBits(attempts.MixHashes(subject, uint64(currency)))
+	bound := min(k.Cells[byte(hash)], k.Cells[byte(hash>>8)], k.Cells[byte(hash>>16)])
+	return int64(bound%(1<<digits)) << min(bound>>digits, maxExponent)
+}
+
+// unmix is the inverse of mix.
+func unmix(h uint64) uint64 {
+	h = (h ^ h>>31 ^ h>>62) * 0x319642b2d24d8ec3
+	h = (h ^ h>>27 ^ h>>54) * 0x96de1b173f119089
+	return h ^ h>>30 ^ h>>60
 }

@@ -21,6 +21,7 @@ type header struct {
 	From        int64
 	LostUntil   int64
 	IsConverted bool
+	Old         oldLoss
 }
 
 // Begin says that a store which is not in use yet has the records before some positions.
@@ -41,6 +42,9 @@ func (s *Store) Positions() countlog.Positions { return countlog.Positions{}.Adv
 // returns the note. pause calls a function while no record is half applied, with the positions of all applied ones.
 func (s *Store) Write(w io.Writer, note any, pause func(func(countlog.Positions)) error) (_ countlog.Positions, err error) {
 	h := header{Shape: s.shape, From: s.from, LostUntil: s.lostUntil.Load(), IsConverted: s.isConverted}
+	if s.old.Until >= s.expiry(math.MaxInt64) {
+		h.Old = s.old
+	}
 	if err = pause(func(applied countlog.Positions) { h.Positions = applied.Advance(s.positions) }); err != nil {
 		return nil, err
 	}
@@ -88,7 +92,7 @@ func Load(r io.Reader, note any) (*Store, error) {
 	if err != nil {
 		return nil, err
 	}
-	s.positions, s.from, s.isConverted = h.Positions, h.From, h.IsConverted
+	s.positions, s.from, s.isConverted, s.old = h.Positions, h.From, h.IsConverted, h.Old
 	s.since.Store(h.Since)
 	s.lostUntil.Store(h.LostUntil)
 	maps.Copy(s.guests, h.Guests)

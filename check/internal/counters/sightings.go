@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/risknet/risknet/check/internal/attempts"
+	"github.com/risknet/risknet/rules"
 )
 
 // A subject's distinct identifiers are sorted by their hashes. Up to sampleSize, they are counted. Beyond that, the
@@ -130,7 +131,9 @@ func (s *Store) readDistinct(sh *shard, e *Event, own *entry, start, latest int6
 	}
 	count := countSightings(sh.sightings.Get(e.Subject), start, latest, ownSighting)
 	if s.isConverted {
-		return max(count, countSightings(sh.sightings.Get(e.Subject^unnamedParties), start, latest, sighting{}))
+		var estimate rules.Reading
+		sh.tilesOf(e.Subject^UnnamedParties).read(e, start, latest, nil, &estimate)
+		return max(count, estimate.Count, countSightings(sh.sightings.Get(e.Subject^UnnamedParties), start, latest, sighting{}))
 	}
 	return count
 }

@@ -22,6 +22,7 @@ type Store struct {
 	shape       rules.CounterShape
 	hasTotals   bool
 	isConverted bool // see converted.go
+	old         oldLoss
 
 	// The store had these records when it was loaded or filled, and all that were written before from.
 	positions countlog.Positions
@@ -118,6 +119,8 @@ type Values struct {
 	Habit  Habit
 	Lost   Lost
 	Former uint64 // the subject's key under the previous token key, or 0
+
+	IsIncomplete bool // payments of the subject may have been evicted
 }
 
 // Read stores a subject's values in empty Values, as they are without the event's payment. Only signs include it.
@@ -161,6 +164,10 @@ func (s *Store) Read(e *Event, into *Values) {
 		into.Distinct = s.readDistinct(sh, e, own, start, latest)
 	}
 	into.Lost = sh.lostOf(e.Subject, e.Now)
+	if into.IsIncomplete = into.Lost.Count > 0; s.old.Until >= max(1, start) {
+		into.IsIncomplete = true
+		s.old.addTo(&into.Lost, e, start)
+	}
 }
 
 // Apply counts an event, unless the store had its record when it was loaded or filled.

@@ -1,7 +1,9 @@
 package legacy
 
 import (
+	"cmp"
 	"context"
+	"math/bits"
 	"slices"
 	"sort"
 
@@ -26,19 +28,21 @@ type converter struct {
 	isComplete  map[uint64]bool      // the subjects whose older records are part of one that was read
 	seen        map[uint64]uint32    // for the hash of each entry that was read, its minute
 	frauds      map[[2]uint64]uint32 // the number of frauds by subject and time, less the withdrawn ones
+	sketches    []sketch
+	covered     map[uint64]map[uint64]int64 // like counters.OldBounds; see isEvicted
 }
 
-// Convert returns the contents of built-in counters, by ID, and passes on the attempts of the last day. A counter that
-// has lost payments for lack of memory is left out, unless keepsAll is set.
-func (f *Files) Convert(ctx context.Context, definitions []*rules.Counter, keepsAll bool, now, latest int64, onAttempt func(uint64, *attempts.Attempt)) (map[uint64]*counters.Store, error) {
+// Convert returns the contents of built-in counters, by ID, and passes on the attempts of the last day.
+func (f *Files) Convert(ctx context.Context, definitions []*rules.Counter, now, latest int64, onAttempt func(uint64, *attempts.Attempt)) (map[uint64]*counters.Store, error) {
 	c, stores := newConverter(definitions, f.Until, now, latest, onAttempt)
-	if err := f.eachPortion(func(portion []byte, savedAt int64) bool { return ctx.Err() != nil || c.addPortion(portion, savedAt) }); err != nil {
+	add := func(portion []byte, savedAt int64) bool { return ctx.Err() != nil || c.addPortion(portion, savedAt) }
+	if err := cmp.Or(f.eachPortion(true, add), f.eachPortion(false, add)); err != nil {
 		return nil, err
 	}
 	c.addFrauds()
 	for _, d := range definitions {
-		if !keepsAll && !d.Only.IsAboutHabit() && c.lostUntil >= d.Window.Start(now) {
-			delete(stores, d.ID)
+		if !d.Only.IsAboutHabit() {
+			stores[d.ID].SetLost(c.lostUntil, c.boundsFor(d))
 		}
 	}
 	return stores, ctx.Err()
@@ -47,7 +51,7 @@ func (f *Files) Convert(ctx context.Context, definitions []*rules.Counter, keeps
 func newConverter(definitions []*rules.Counter, until, now, latest int64, onAttempt func(uint64, *attempts.Attempt)) (*converter, map[uint64]*counters.Store) {
 	c := &converter{
 		targets: map[rules.Only][]target{}, onAttempt: onAttempt, now: now, latest: latest,
-		isComplete: map[uint64]bool{}, seen: map[uint64]uint32{}, frauds: map[[2]uint64]uint32{},
+		isComplete: map[uint64]bool{}, seen: map[uint64]uint32{}, frauds: map[[2]uint64]uint32{}, covered: map[uint64]map[uint64]int64{},
 	}
 	stores := map[uint64]*counters.Store{}
 	for _, d := range definitions {
@@ -77,7 +81,7 @@ func (c *converter) isNew(entry uint64, at int64) bool {
 func (c *converter) addPortion(portion []byte, savedAt int64) (isValid bool) {
 	in := &reader{data: portion}
 	kind := in.byte()
-	if kind == v03PaymentsPortion || kind == boundsPortion || kind == attemptsPortion && in.uvarint() != 0 {
+	if kind == v03PaymentsPortion || kind == attemptsPortion && in.uvarint() != 0 {
 		return true
 	}
 	for in.hasMore() {
@@ -106,6 +110,8 @@ func (c *converter) addRecord(in *reader, kind byte, savedAt int64) {
 		if subject, last, h := in.habit(); !in.failed {
 			c.addHabit(subject, last, h)
 		}
+	case boundsPortion:
+		c.addSketch(in)
 	case v03SubjectsPortion:
 		c.addLegacySubject(in, savedAt)
 	case v03HabitsPortion:
@@ -121,7 +127,7 @@ func (c *converter) addPayment(p *payment) {
 		return
 	}
 	key := counters.Key(p.subject, 0)
-	if c.isComplete[p.subject] || !c.isNew(counters.Key(key, uint64(p.id)), p.at) {
+	if c.isComplete[p.subject] || c.isEvicted(p) || !c.isNew(counters.Key(key, uint64(p.id)), p.at) {
 		return
 	}
 	kinds := []rules.Only{rules.Attempts, rules.Paid}
@@ -228,8 +234,46 @@ func (c *converter) addBusyParties(key uint64, b *busy) {
 	const maxEstimate = 1 << 22
 	for stamped, parties := 1, 0; listed >= newestParties-1 && stamped <= len(b.cells) && b.cells[len(b.cells)-stamped] > 0; stamped++ {
 		estimate := sort.Search(maxEstimate, func(n int) bool { return expectedCells(n) >= float64(stamped) })
-		for ; parties < estimate; parties++ {
-			c.addParty(key, uint32(parties+1), false, b.cells[len(b.cells)-stamped]*second)
+		for _, t := range c.targets[rules.Attempts] {
+			if at := b.cells[len(b.cells)-stamped] * second; t.HasDistinct {
+				t.AddPayments(key^counters.UnnamedParties, counters.Payments{First: at, Last: at, Count: uint32(estimate - parties)}, c.now)
+			}
+		}
+		parties = estimate
+	}
+}
+
+func (c *converter) addSketch(in *reader) {
+	k := in.sketch()
+	if id := counters.Key(counters.Key(k.parts, k.index), uint64(k.expires)<<2|uint64(k.measure)); !in.failed && !c.isAhead(k.Last) && c.isNew(id, 0) {
+		c.sketches, c.lostUntil = append(c.sketches, k), max(c.lostUntil, k.Last)
+		if c.covered[k.parts] == nil {
+			c.covered[k.parts] = map[uint64]int64{}
+		}
+		c.covered[k.parts][k.index] = max(c.covered[k.parts][k.index], k.coveredUntil)
+	}
+}
+
+// isEvicted reports whether a payment was saved before it went into a sketch.
+func (c *converter) isEvicted(p *payment) bool {
+	for parts, until := range c.covered {
+		if index, _ := bits.Mul64(attempts.MixBits(p.subject), parts); p.at <= until[index] {
+			return true
 		}
 	}
+	return false
+}
+
+func (c *converter) boundsFor(d *rules.Counter) counters.OldBounds {
+	bounds, hasAmounts := counters.OldBounds{}, d.Only == rules.Attempts && !d.HasDistinct || d.Only == rules.Refunded
+	for _, k := range c.sketches {
+		if k.Last < d.Window.Start(c.now) || k.measure == lostAmount && !hasAmounts || k.measure != lostAmount && d.Only != rules.Paid {
+			continue
+		}
+		if bounds[k.parts] == nil {
+			bounds[k.parts] = map[uint64][]counters.OldSketch{}
+		}
+		bounds[k.parts][k.index] = append(bounds[k.parts][k.index], k.OldSketch)
+	}
+	return bounds
 }

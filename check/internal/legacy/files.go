@@ -50,6 +50,7 @@ type Files struct {
 type block struct {
 	offset, writtenAt int64
 	length, checksum  uint32
+	hasBounds         bool
 }
 
 // Find lists the files in a directory, and their blocks.
@@ -72,7 +73,7 @@ func Find(dir string) (f *Files, err error) {
 }
 
 func (f *Files) findBlocks(file *os.File) (blocks []block) {
-	header := make([]byte, headerBytes)
+	header := make([]byte, headerBytes+1)
 	for offset := int64(0); ; offset += pageBytes {
 		if _, err := file.ReadAt(header, offset); err != nil {
 			if durable.IsReadError(err) {
@@ -80,7 +81,7 @@ func (f *Files) findBlocks(file *os.File) (blocks []block) {
 			}
 			return blocks
 		}
-		b := block{offset + headerBytes, int64(byteOrder.Uint64(header[24:])), byteOrder.Uint32(header[32:]), byteOrder.Uint32(header[40:])}
+		b := block{offset + headerBytes, int64(byteOrder.Uint64(header[24:])), byteOrder.Uint32(header[32:]), byteOrder.Uint32(header[40:]), header[headerBytes] == boundsPortion}
 		isIntact := string(header[:len(magic)]) == magic && byteOrder.Uint32(header[44:]) == crc32.Checksum(header[:44], castagnoli)
 		if !isIntact || b.length > maxLength || int64(byteOrder.Uint32(header[20:]))*pageBytes != offset {
 			f.Damaged++
@@ -91,8 +92,8 @@ func (f *Files) findBlocks(file *os.File) (blocks []block) {
 	}
 }
 
-// eachPortion visits the portions, newest first. visit reports whether one was valid.
-func (f *Files) eachPortion(visit func(portion []byte, savedAt int64) bool) error {
+// eachPortion visits the portions with bounds or the others, newest first. visit reports whether one was valid.
+func (f *Files) eachPortion(hasBounds bool, visit func(portion []byte, savedAt int64) bool) error {
 	buffer := make([]byte, maxLength)
 	for i, path := range slices.Backward(f.Paths) {
 		file, err := os.Open(path)
@@ -100,6 +101,9 @@ func (f *Files) eachPortion(visit func(portion []byte, savedAt int64) bool) erro
 			return err
 		}
 		for _, b := range slices.Backward(f.blocks[i]) {
+			if b.hasBounds != hasBounds {
+				continue
+			}
 			data := buffer[:b.length]
 			if _, err := file.ReadAt(data, b.offset); err != nil || crc32.Checksum(data, castagnoli) != b.checksum || !visit(data, b.writtenAt) {
 				f.Damaged++

@@ -40,8 +40,9 @@ import (
 //	uvarint  sum, as a byte-reversed float64
 //	uvarint  sum of squares, in the same form
 //
-// The other portions of type 4, and those of type 8, have tables that cannot be converted: the subjects that have counted
-// each payment of the last day, and the upper bounds of evicted payments.
+// Type 8 has for each sketch of evicted payments what [reader.sketch] reads.
+//
+// The other portions of type 4 have the subjects that have counted each payment of the last day, which are not needed.
 const (
 	attemptsPortion = 4
 	listsPortion    = 5
@@ -92,6 +93,26 @@ func (r *reader) habit() (subject uint64, last int64, h counters.Habit) {
 	r.bytes(2)
 	h.Count, h.Sum, h.Squares = uint32(r.uvarint()), r.float(), r.float()
 	return subject, last, h
+}
+
+// The measures of a sketch.
+const lostAmount, lostPaidCount = 0, 2
+
+type sketch struct {
+	counters.OldSketch
+	parts, index          uint64
+	expires, coveredUntil int64
+	measure               byte
+}
+
+func (r *reader) sketch() (k sketch) {
+	k.parts, k.index, k.coveredUntil = r.uvarint(), r.uvarint(), r.varint()
+	k.measure, k.expires, k.Last = r.byte(), r.varint(), r.varint()
+	k.IsCount = k.measure == lostPaidCount
+	for i := range k.Cells {
+		k.Cells[i] = r.uint16()
+	}
+	return k
 }
 
 const (

@@ -85,7 +85,7 @@ func (k *Keeper) convert(ctx context.Context, refill *check.Refill, group []*cou
 		}
 	}
 	_, latest := k.env.TrustedTime.Bounds(k.now())
-	stores, err := refill.Convert(ctx, files, builtIns, !k.env.Config.Decisions.AreStored(), k.trustedNow(), latest)
+	stores, err := refill.Convert(ctx, files, builtIns, k.trustedNow(), latest)
 	if files.Damaged > 0 {
 		k.logLoss("some pages are damaged")
 	}

@@ -1,13 +1,14 @@
 package decisions_test
 
 import (
+	"cmp"
 	"fmt"
-	"math"
 	"testing"
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/check/countlog"
 	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/node/base/config"
 	"github.com/risknet/risknet/node/base/env"
@@ -42,8 +43,8 @@ type filledCounters struct {
 func newFilledCounters(t *testing.T, now func() time.Time) *filledCounters {
 	t.Helper()
 	velocity := check.NewVelocityCounters(1024, 0, 16<<20)
-	registry, _ := velocity.Declared()
-	registry.Manage(func(uint64) check.CounterStage { return check.CounterFilling })
+	velocity.UseLog(countlog.New(0))
+	velocity.Registry().Manage(func(uint64) check.CounterStage { return check.CounterFilling })
 	checker, err := check.New(check.Config{Dynamics: velocity, Institution: "acme", Now: now})
 	if err == nil {
 		err = checker.Reset(t.Context(), decisions.EmptySource{}, check.Batch{Version: 1, Rules: []check.RuleSet{{Version: 1, Text: []byte(storyRules)}}})
@@ -94,26 +95,21 @@ func (c *filledCounters) Fill(between func()) {
 	e.Nodes = func() ([]*risk.NodeRecord, error) { return nil, nil }
 	service := trials.NewService(e, &answers.Service{Env: e, Archive: c.archive, Recorder: c.recorder, Copies: copies.New(e)}, c.checker, nil)
 	service.Counters = authorizations{}
-	history, err := service.OpenOwnHistory(c.t.Context(), 0)
-	if err != nil {
-		c.t.Fatal(err)
-	}
-	definitions := c.checker.Load().Program.NeededFacts().Counters
-	refill, switches := c.checker.NewCounterRefill(definitions, history.Checks, history.Now)
-	registry, _ := c.checker.VelocityCounters().Declared()
-	started := c.now().UnixMilli()
-	for i, definition := range definitions {
-		registry.Get(definition).SetCountingSince(started)
-		switches[i].SetCountingSince(1)
-	}
-	err = history.Replay(c.t.Context(), trials.Replay{
-		Into: refill, To: math.MaxInt64, OnRecord: func(risk.ID, int64) { between() }, OnProgress: func(uint32) error { return nil },
-	})
-	if err != nil {
-		c.t.Fatal(err)
-	}
+	definitions, refill, started := c.checker.Load().Program.NeededFacts().Counters, c.checker.NewRefill(), c.now().UnixMilli()
+	stores := map[*rules.Counter]*check.CounterStore{}
 	for _, definition := range definitions {
-		if since := registry.Get(definition).Store().Since(0); since >= started {
+		stores[definition] = check.NewCounterStore(definition.CounterShape)
+		stores[definition].SkipBefore(started)
+		refill.Add(definition, stores[definition])
+	}
+	_, err := service.Replay(c.t.Context(), trials.Replay{
+		Into: refill, To: func() int64 { return started }, OnRecord: func(int64) { between() }, OnProgress: func(uint32) error { return nil },
+	})
+	if err = cmp.Or(err, refill.GoLive(c.t.Context(), func(*check.Counter, bool) bool { return true })); err != nil {
+		c.t.Fatal(err)
+	}
+	for definition, store := range stores {
+		if since := store.Since(0); since >= started {
 			c.t.Errorf("the fill has given %s no history", definition.Name)
 		}
 	}

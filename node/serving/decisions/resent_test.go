@@ -84,16 +84,11 @@ func TestWonDisputeEndsItsChargeback(t *testing.T) {
 		{"charged_back confirmed_fraud dispute_won", "confirmed_fraud", 1},
 		{"confirmed_good charged_back dispute_won", "confirmed_good", 0},
 	} {
-		node, frauds, isCounted := newTinyNode(t), 0, map[string]bool{}
+		node, counted := newTinyNode(t), map[string]bool{}
 		node.OnReport = func(_ *apiv1.Decision, r check.Report) { // like the counters, it counts an id once
-			switch {
-			case isCounted[r.ID]:
-			case r.IsWithdrawn:
-				frauds--
-			default:
-				frauds++
+			if counted[r.ID] = true; r.IsWithdrawn {
+				delete(counted, r.ID)
 			}
-			isCounted[r.ID] = true
 		}
 		node.storeDecision(t, startTime, "acme", "T-1", "allow")
 		for word := range strings.FieldsSeq(c.results) {
@@ -103,7 +98,7 @@ func TestWonDisputeEndsItsChargeback(t *testing.T) {
 		}
 		finding := node.list(t, &apiv1.ListDecisionsRequest{TransactionId: "T-1"}).Decisions[0].LastFinding().GetResult()
 		chargebacks := node.list(t, &apiv1.ListDecisionsRequest{Outcome: "charged_back"}).Decisions
-		if finding != c.finding || frauds != c.frauds || (len(chargebacks) > 0) != (c.finding == "charged_back") {
+		if frauds := len(counted); finding != c.finding || frauds != c.frauds || (len(chargebacks) > 0) != (c.finding == "charged_back") {
 			t.Errorf("%s: got %q, %d frauds and %d chargebacks; want %q and %d frauds", c.results, finding, frauds, len(chargebacks), c.finding, c.frauds)
 		}
 	}

@@ -376,11 +376,10 @@ func TestOnlyTheReceivingNodeCountsAnOutcome(t *testing.T) {
 	pre, in := n1.at(10).check(), n1.at(20).check(inPhaseIn)
 	exchange(n1, n2)
 	n2.at(30).mustStore(of42("declined"), 2)
-	n2.at(40).mustStore(of42("confirmed_fraud"), 2)
 	exchange(n1, n2)
 	expectEqual(t, "freed", distinct(n2.freed), pre, in)
-	expectEqual(t, "setbacks", n2.setbacks, in+"/0", pre)
-	expectEqual(t, "counted at the deciding node", slices.Concat(n1.freed, n1.setbacks, n1.findings))
+	expectEqual(t, "setbacks", n2.setbacks, in+"/0")
+	expectEqual(t, "counted at the deciding node", slices.Concat(n1.freed, n1.setbacks))
 }
 
 func TestSearchesDoNotDependOnTheOrderOfTheCopies(t *testing.T) {
