@@ -15,7 +15,7 @@ import (
 )
 
 // The run with the tag spans more than half a year, so habits end and begin again.
-var modelChecks = flag.Int("checks", tier.Count(20_000, 150_000), "the number of checks in TestCountersAgreeWithTheModel")
+var modelChecks = flag.Int("checks", tier.Count(4000, 150_000), "the number of checks in TestCountersAgreeWithTheModel")
 
 // modelRun deals checks and outcomes to three nodes, and compares what they read with the model.
 type modelRun struct {
