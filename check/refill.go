@@ -61,6 +61,9 @@ func (r *Refill) Needed() *rules.NeededFacts { return &r.Load().rules.periods[0]
 // SetCompleteSince sets the end of the last period whose decisions were deleted, or not stored.
 func (r *Refill) SetCompleteSince(at int64) { r.config.Dynamics.completeSince = at }
 
+// CompleteSince returns that time.
+func (r *Refill) CompleteSince() int64 { return r.config.Dynamics.completeSince }
+
 // keepAttempt tells the node of a payment that it may have forgotten, so that its next check counts once.
 func (r *Refill) keepAttempt(order uint64, a *attempts.Attempt) {
 	if now := r.live.config.Now().UnixMilli(); now-a.FirstAt() < firstDay {
@@ -84,15 +87,14 @@ func (r *Refill) Convert(ctx context.Context, files *OldFiles, definitions []*ru
 	})
 }
 
-// isConverted reports whether the old files have the approval that has followed a stored check. That check would pass for
-// the next payment of its order.
+// isConverted reports whether the old files have a stored check already, with what has followed it.
 func (r *Refill) isConverted(c attempts.Check, lines *prefetch.List) bool {
 	if r == nil || c.Now > r.convertedUntil {
 		return false
 	}
 	c.IsLater = true
 	a := r.config.Dynamics.payments.Identify(&c, lines)
-	return a.Has(attempts.Approved) && a.FirstAt() <= c.Now
+	return a.Has(attempts.Converted) && a.FirstAt() <= c.Now
 }
 
 // maxPausedBytes of the log are replayed in about a millisecond.
@@ -138,6 +140,7 @@ func (r *Refill) GoLive(ctx context.Context, accept func(c *Counter, hasGap bool
 	}
 	for c := range starts {
 		if target := live.registry.Find(c.ID); target != nil && accept(target, c.HasGap.Load()) {
+			c.Store().KeepHistory(target.Store())
 			live.registry.SetStore(target, c.Store())
 		}
 	}

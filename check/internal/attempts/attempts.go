@@ -57,6 +57,7 @@ const (
 	Stopped                        // a check had stricter advice
 	Usual                          // the newest check has passed
 	Sign                           // it suggests a stolen card
+	Converted                      // it comes from the files of such a release
 
 	lasting  = hasIn | hasPre | Approved | settled | Passed | Stopped
 	flagBits = 16

@@ -141,3 +141,13 @@ func unmix(h uint64) uint64 {
 	h = (h ^ h>>27 ^ h>>54) * 0x96de1b173f119089
 	return h ^ h>>30 ^ h>>60
 }
+
+// has reports whether a tile has the time of an event.
+func (l tileList) has(e *Event) bool {
+	for _, t := range l.all() {
+		if t.first() <= e.At && e.At <= t.last {
+			return true
+		}
+	}
+	return false
+}

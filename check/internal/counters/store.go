@@ -109,6 +109,8 @@ func (s *Store) find(sh *shard, e *Event) (found entry, stored *entry) {
 		return *stored, stored
 	case e.Earlier.State != 0 && (stored != nil || sh.recent.mayHaveForgotten(id, e.Earlier.Since, s.recentExpiry(e.Now))):
 		return e.assumed(), stored
+	case s.isConverted && e.Now <= sh.recent.floor && s.shape.Only.IsSetback() && sh.tilesOf(e.Subject).has(e):
+		return entry{}.after(e, s.shape.Only), stored // the old files have this record
 	}
 	return entry{}, stored
 }
@@ -316,6 +318,19 @@ func (s *Store) NotePayment(institution uint64, at int64) (since int64) {
 		s.guestsMu.Unlock()
 	}
 	return at
+}
+
+// KeepHistory extends the histories to those of the contents that a store replaces, which may be nil.
+func (s *Store) KeepHistory(replaced *Store) {
+	if replaced == nil {
+		return
+	}
+	replaced.guestsMu.RLock()
+	defer replaced.guestsMu.RUnlock()
+	s.NotePayment(0, replaced.since.Load())
+	for guest, since := range replaced.guests {
+		s.NotePayment(guest, since)
+	}
 }
 
 // Since is like NotePayment, but changes nothing. It returns math.MaxInt64 without a history.

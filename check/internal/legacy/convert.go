@@ -34,7 +34,10 @@ type converter struct {
 
 // Convert returns the contents of built-in counters, by ID, and passes on the attempts of the last day.
 func (f *Files) Convert(ctx context.Context, definitions []*rules.Counter, now, latest int64, onAttempt func(uint64, *attempts.Attempt)) (map[uint64]*counters.Store, error) {
-	c, stores := newConverter(definitions, f.Until, now, latest, onAttempt)
+	c, stores := newConverter(definitions, f.Until, now, latest, func(order uint64, a *attempts.Attempt) {
+		f.HasAttempts = true
+		onAttempt(order, a)
+	})
 	add := func(portion []byte, savedAt int64) bool { return ctx.Err() != nil || c.addPortion(portion, savedAt) }
 	if err := cmp.Or(f.eachPortion(true, add), f.eachPortion(false, add)); err != nil {
 		return nil, err

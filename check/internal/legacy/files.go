@@ -43,6 +43,8 @@ type Files struct {
 	// Until is the time of the last save, and Damaged the number of pages that could not be used so far.
 	Until   int64
 	Damaged int
+	// HasAttempts is set by Convert, unless the files are from before v0.5.0.
+	HasAttempts bool
 
 	blocks [][]block // for each path
 }

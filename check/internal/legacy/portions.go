@@ -79,7 +79,7 @@ func (r *reader) attempt(savedAt int64) (order uint64, a attempts.Attempt) {
 	if flags&attempts.Refused == 0 {
 		flags |= attempts.Passed | attempts.Usual
 	}
-	a = attempts.New(hash, r.varint(), at, at, flags)
+	a = attempts.New(hash, r.varint(), at, at, flags|attempts.Converted)
 	a.Amounts[1] += r.varint()
 	for range r.byte() {
 		a.Parties.Put(r.uint32())

@@ -19,8 +19,9 @@ type start struct {
 	store *check.CounterStore
 	note
 	// lacksFrom is the time from which the contents lack payments that the log may not have.
-	lacksFrom int64
-	source    source
+	lacksFrom     int64
+	source        source
+	lacksAttempts bool // the payments of the day before cannot be recognized yet
 }
 
 type source int
@@ -89,13 +90,21 @@ func (k *Keeper) findStarts(ctx context.Context, refill *check.Refill, group []*
 	return starts, err
 }
 
+// awaitSiblings waits until each sibling has answered or failed, and reports whether all have answered.
+func (k *Keeper) awaitSiblings(ctx context.Context) bool {
+	for k.test(k.lacksSiblings) && ctx.Err() == nil {
+		env.Pause(ctx, startingInterval)
+	}
+	return !k.test(func() bool { return k.anySibling(func(s *sibling) bool { return !s.wasCurrent }) })
+}
+
 func (k *Keeper) findStart(ctx context.Context, c *counter) *start {
 	own := k.load(c)
 	if own != nil && own.SavedAt >= k.logSince() {
 		return own
 	}
-	for own != nil && k.test(k.lacksSiblings) && ctx.Err() == nil { // one of them may have a newer checkpoint
-		env.Pause(ctx, startingInterval)
+	if own != nil { // a sibling may have a newer checkpoint
+		k.awaitSiblings(ctx)
 	}
 	k.mu.Lock()
 	offer, mustWait := k.offerFor(c), c.Store() != nil || c.Stage() == check.CounterBehind && k.mustWait(c)
@@ -117,6 +126,9 @@ func (k *Keeper) addDecisions(ctx context.Context, refill *check.Refill, starts 
 	lacking := slices.DeleteFunc(slices.Clone(starts), func(s *start) bool { return s.lacksFrom >= until || !k.env.Config.Decisions.AreStored() })
 	for _, s := range lacking {
 		job.From, job.OutcomesFrom = min(job.From, s.lacksFrom), min(job.OutcomesFrom, firstNeeded(s.Counter.Counter, k.now()))
+		if s.lacksAttempts {
+			job.From = min(job.From, k.now()-day)
+		}
 		job.IsAwaited = job.IsAwaited || s.Stage() == check.CounterBehind
 	}
 	job.OnRecord = func(at int64) {
@@ -125,6 +137,7 @@ func (k *Keeper) addDecisions(ctx context.Context, refill *check.Refill, starts 
 		}
 	}
 	job.OnProgress = func(percent uint32) error { return k.noteProgress(refill, starts, percent) }
+	hasAllNodes := slices.ContainsFunc(lacking, func(s *start) bool { return s.source == fromOldRelease }) && k.awaitSiblings(ctx)
 	if len(lacking) > 0 {
 		until, err = k.Histories.Replay(ctx, job)
 	}
@@ -132,6 +145,9 @@ func (k *Keeper) addDecisions(ctx context.Context, refill *check.Refill, starts 
 		from := s.lacksFrom
 		if refill.Enable(s.ID, true); slices.Contains(lacking, s) {
 			from = until
+		}
+		if hasAllNodes && s.source == fromOldRelease && refill.CompleteSince() <= s.lacksFrom {
+			s.UnloggedUntil = max(s.UnloggedUntil, from) // also what a crash has kept out of the old files
 		}
 		if s.source == fromNothing {
 			s.store.Begin(k.log.Starts(from))

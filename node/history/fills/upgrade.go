@@ -95,6 +95,7 @@ func (k *Keeper) convert(ctx context.Context, refill *check.Refill, group []*cou
 	_ = json.Unmarshal(data, &old)
 	for id, store := range stores {
 		add(id, store, 0, max(old.SavedUntil, files.Until-day))
+		starts[id].lacksAttempts = !files.HasAttempts
 	}
 	k.mu.Lock()
 	defer k.mu.Unlock()
