@@ -151,7 +151,11 @@ func (n *Node) openFeatures() (err error) {
 	f.ownLists.Epochs = n.store.Epochs
 	f.endings = endings.New(f.env, f.inbox.Box, n.checker, f.ownLists, endings.ListingsOf(n.store))
 	f.env.FreeBytes = func() int64 { return int64(n.disk.freeBytes.Load()) }
-	if f.answers, err = answers.Open(f.env, n.disk.readOnlyReason, n.keys); err != nil {
+	beforeWriting := func() error {
+		f.fills.Flush() // so a killed process has counted each decision that it has stored
+		return n.disk.readOnlyReason()
+	}
+	if f.answers, err = answers.Open(f.env, beforeWriting, n.keys); err != nil {
 		return err
 	}
 	f.imports.Copies = f.answers.Copies

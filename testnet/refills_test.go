@@ -204,7 +204,7 @@ counters:
   recent: {by: payer, window: 10m}
 `
 	s := &fillStory{habitNetwork: startSizedNetwork(t, deniedRules, 128<<10)}
-	for payer := range 3000 {
+	for payer := range 30_000 { // a node has at least 1 MiB for its counters
 		s.checkAt("n1", fillPayment{fmt.Sprint("T-", payer), payer, 100}, "in", "5411")
 	}
 	s.publish(recentRules)

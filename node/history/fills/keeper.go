@@ -55,7 +55,8 @@ type Keeper struct {
 	isStarting  atomic.Bool
 	wereFilled  []uint64      // the counters of these rules; nil if that is not known
 	hasPayments chan struct{} // closed once the table of payments is loaded
-	isFailing   atomic.Bool   // see logSaveError
+	isRunning   atomic.Bool
+	isFailing   atomic.Bool // see logSaveError
 	saving      sync.Mutex
 	fitting     sync.Mutex
 
@@ -133,6 +134,7 @@ func (k *Keeper) Run(ctx context.Context) error {
 	if k.velocity == nil {
 		return nil
 	}
+	k.isRunning.Store(true)
 	defer k.jobs.Wait()
 	k.jobs.Go(func() { k.flushLog(ctx) })
 	k.jobs.Go(func() { k.repeat(ctx, k.trimLog) })

@@ -17,8 +17,8 @@ import (
 )
 
 const (
-	// flushDelay lets records gather. A killed process loses them, as it does their decisions.
-	flushDelay = 5 * time.Millisecond
+	// flushDelay lets records gather. A killed process loses them, unless it has stored their decisions.
+	flushDelay = 20 * time.Millisecond
 	// batchPause lies between two batches for a sibling.
 	batchPause = 100 * time.Millisecond
 	// heartbeat is the longest pause of an idle sender, so that the follower notices a dead link.
@@ -46,7 +46,7 @@ func (k *Keeper) flushLog(ctx context.Context) {
 
 // Flush writes the log, so that a killed process keeps the outcomes that it has confirmed.
 func (k *Keeper) Flush() {
-	if k.velocity != nil && k.dir != "" && k.WriteError() == nil {
+	if k.dir != "" && k.isRunning.Load() && k.WriteError() == nil {
 		k.logSaveError(k.log.Flush())
 	}
 }
@@ -80,11 +80,12 @@ func (k *Keeper) Close(isAbandoned bool) error {
 	if k == nil || k.velocity == nil {
 		return nil
 	}
-	if !isAbandoned && k.WriteError != nil {
+	if !isAbandoned && k.isRunning.Load() {
 		k.Flush()
 		k.logSaveError(k.log.Sync())
 		k.saveManifest()
 	}
+	k.isRunning.Store(false)
 	return k.log.Close()
 }
 
