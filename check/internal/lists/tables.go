@@ -8,7 +8,7 @@ import (
 
 // minSlabTable keeps a small counter from taking a slab. The shards of a large one replace their tables at about
 // the same time, at the latest in a sweep, so a slab is rarely kept alive by a single table.
-const minSlabTable = 32 << 10
+const minSlabTable = 128 << 10
 
 // Make returns an empty hash table for a shard.
 func Make[T any](memory *hugepages.Slab[T], length int) []T {
