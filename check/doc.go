@@ -32,8 +32,7 @@
 //
 // # Velocity
 //
-// moves.go reads and counts the velocity facts, which package counters stores. For each counted subject, a
-// check computes all windows that any rule reads, because trials later read these values from the decision.
-// Declines, frauds and refunds are counted as the payments of a derived subject (setbacks.go), so they need
-// no separate code for storage or for exchange between nodes.
+// A check reads the counters of its rules (reading.go), and then makes a record (record.go), which counting.go applies to
+// all counters. So does a correction (corrections.go), and a sibling's record (checkpoints.go). refill.go replaces a
+// counter's contents.
 package check

@@ -88,7 +88,7 @@ var restoringNote = sync.OnceValue(func() *Note {
 
 // lacksNodeNote is added to answers until a counter has the stored decisions of all siblings.
 var lacksNodeNote = sync.OnceValue(func() *Note {
-	return newCounterNote(i18n.Both("another of your nodes is down, and a counter lacks its stored decisions, so rules may count too few payments"))
+	return newCounterNote(i18n.Both("another of your nodes is down, and a declared counter lacks its stored decisions, so rules may count too few payments"))
 })
 
 // incompleteNote is added to answers until the node has a copy of its siblings' counters.

@@ -73,7 +73,8 @@ func BenchmarkMemoryOfAMonth(b *testing.B) {
 			b.Run(fmt.Sprint(limit.name, "/", payments), func(b *testing.B) {
 				for b.Loop() {
 					d, heap := memoryOfAMonth(b, limit.when, limit.counters, payments)
-					b.ReportMetric(float64(heap)/float64(payments), "B/payment")
+					room := min(heap/5, 256<<20) // as a node sets it for the garbage collector
+					b.ReportMetric(float64(heap+room)/float64(payments), "B/payment")
 					for _, counter := range d.registry.All() {
 						b.ReportMetric(float64(counter.Store().Bytes())/float64(payments), counter.Name+"-B/payment")
 					}

@@ -15,7 +15,7 @@
 //   - serving: answers checks, and stores decisions and outcomes. It imports base, as all later groups do.
 //   - replica: queries of the shared state, the ledger, backups, certificates and alarms. It imports serving.
 //   - tasks: the inbox, holds, escrows, complaints and drafts. It imports serving.
-//   - controls: exceptions, own lists and rules, the brake, and saved counters. It imports serving and tasks.
+//   - controls: exceptions, own lists and rules, and the brake. It imports serving and tasks.
 //   - history: searches, outcomes, the feed, look-back alerts and trials. It imports serving and controls.
 //
 // # Groups of files

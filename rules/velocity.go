@@ -55,9 +55,9 @@ func (t *factCatalog) addVelocityFacts(prefix string, who i18n.Text, bit subject
 		span := i18n.Pair(window, windowZH[w])
 		num("count_"+window, i18n.Textf("{fact}number of payments that the institution has checked in the last %s for %s, including stopped ones. A window is never shorter than its nominal length, and at most an eighth longer", span, who),
 			func(m *Velocity) int64 { return m.Count[w] })
-		num("amount_"+window, i18n.Textf("{fact}total amount, in minor units of this payment's currency, checked in the last %s for %s, stopped payments included. A busy subject keeps its 8 latest currencies", span, who),
+		num("amount_"+window, i18n.Textf("{fact}total amount, in minor units of this payment's currency, checked in the last %s for %s, stopped payments included", span, who),
 			func(m *Velocity) int64 { return m.Amount[w] })
-		num("parties_"+window, i18n.Textf("{fact}number of distinct counterparties in the last %s for %s. It is exact up to 16; up to 100,000, it is within a fifth of the true count in 95 of 100 readings", span, who),
+		num("parties_"+window, i18n.Textf("{fact}number of distinct counterparties in the last %s for %s. It is exact below 128, and otherwise within a fifth of the true count in 95 of 100 readings", span, who),
 			func(m *Velocity) int64 { return m.Parties[w] })
 	}
 	windows = 0

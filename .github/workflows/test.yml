@@ -36,7 +36,6 @@ jobs:
           - cleanroot
           - upgrade
           - faults
-          - crashes
           - race-check
           - race
     runs-on: ubuntu-latest

@@ -22,7 +22,7 @@ const (
 	allPairedRows = "paired"
 	// pairedListings is small, because each node has to import it.
 	pairedListings = 10_000
-	// savePause is the longest pause between two saves of a node's counters; see package velocity.
+	// savePause is the pause between two saves of a small counter; see package fills.
 	savePause   = 30 * time.Second
 	warmUpPairs = 10
 )

@@ -96,28 +96,24 @@ type Config struct {
 // Velocity: velocity counters (指标). The node tracks the payments that it has checked, so that a
 // rule can count, for example, a payer's payments in the last hour.
 type Velocity struct {
-	// Memory for velocity counters, in bytes. It is allocated as payments arrive. A payment uses up to
-	// 44 bytes per counted subject, and a busy subject uses 8 KiB in total. 0 means one sixteenth of
-	// the node's memory, unless you change `dynamics.subjects`.
+	// Limits the memory for velocity counters, which take up to twice this many bytes as payments
+	// arrive, besides habits and the deduplication table. With 0, all of these may grow to half of
+	// the memory beyond 1 GiB, unless you change `dynamics.subjects`.
 	Bytes int64 `yaml:"bytes"`
 	// 0 disables counting, so rules see all payment counts as zero. Any other non-default value sizes
 	// the counters' memory at 1,600 bytes per subject, provided that `dynamics.bytes` is 0.
 	Subjects int `yaml:"subjects"`
 	// Number of payments in the deduplication table, which ensures that a payment counts only once if
-	// it is checked again within a day. A payment uses one 17-byte entry per counted subject. For one
-	// eighth as many payments, the node also stores the payer, the amounts and the approval. If set to
-	// 0, the table starts at 32 times `dynamics.subjects`, and grows as needed up to one entry per 45
-	// bytes of `dynamics.bytes`.
+	// it is checked again within a day. A payment uses 100 bytes. 0 means one for every 60 bytes of
+	// `dynamics.bytes`, or by default a thirty-second of the node's memory.
 	Payments int `yaml:"payments"`
-	// Number of habits (spending profiles) that the node keeps for six months, in addition to
+	// Number of habits (spending profiles) that never give way to other counters, in addition to
 	// `dynamics.subjects`. A habit holds the usual amounts of one identifier in one currency, and uses
-	// 44 bytes. If set to 0, habits get one eighth of the node's memory, minus what the counters and
-	// `dynamics.payments` may need. If you set `dynamics.bytes`, habits still get at least a quarter
-	// of that eighth.
+	// 56 bytes. 0 means a thirty-second of the node's memory. Habits also use what the other counters
+	// leave free.
 	Habits int `yaml:"habits"`
-	// Saves subjects and payments in `data` every minute. After a crash, the node counts its stored
-	// decisions since the last save again. The files take up to a few times the memory in use. If
-	// `false`, the counters are filled from the stored decisions after every restart.
+	// Saves the counters in `data`, with a log of the last two days' payments. If `false`, they are
+	// copied from your other nodes, or filled from the stored decisions, after every restart.
 	Persist bool `yaml:"persist"`
 }
 

@@ -22,6 +22,8 @@ const (
 	startingInterval = 20 * time.Millisecond
 	// retryPause follows a job that has failed.
 	retryPause = 2 * time.Second
+	// maxGapWait ends the wait for a sibling that could repair a counter, because the log is not trimmed meanwhile.
+	maxGapWait = 24 * time.Hour
 
 	day = int64(24 * time.Hour / time.Millisecond)
 )
@@ -217,7 +219,7 @@ func (k *Keeper) needsJob(c *counter) bool {
 		return c.hasFile || k.isConvertible(c) || stage == check.CounterFilling || !k.mustWait(c)
 	case k.offerFor(c) != nil && (c.HasGap.Load() || k.offerFor(c).counters[c.ID] > c.unloggedUntil):
 		return true
-	case c.HasGap.Load() && !k.anySibling(func(s *sibling) bool { return !s.isUp || s.isLoading }):
+	case c.HasGap.Load() && (!k.anySibling(func(s *sibling) bool { return !s.isUp || s.isLoading }) || time.Since(c.savedAt) > maxGapWait):
 		k.giveUpGap(c)
 	case stage == check.CounterBehind && k.isCaughtUp() && !k.anySibling(func(s *sibling) bool { return s.wasOld }):
 		c.SetStage(check.CounterReady)
