@@ -93,6 +93,12 @@ func (d *VelocityCounters) WritePayments(w io.Writer) (positions countlog.Positi
 // SweepPayments deletes the payments that can no longer be repeated.
 func (d *VelocityCounters) SweepPayments(now int64) { d.payments.Sweep(now) }
 
+// AddPayments adds a sibling's checkpoint to the table of payments.
+func (c *Checker) AddPayments(checkpoint io.Reader) error {
+	_, err := c.config.Dynamics.payments.Load(checkpoint, c.config.Now().UnixMilli())
+	return err
+}
+
 // LoadPayments fills the table of payments from a checkpoint, and from the log after it. If the checkpoint is nil or
 // invalid, it takes the whole log.
 func (c *Checker) LoadPayments(checkpoint io.Reader) (saved countlog.Positions, err error) {

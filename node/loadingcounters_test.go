@@ -23,7 +23,7 @@ func TestOutcomesWaitForTheSavedCounters(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		keeper := fills.Open(&env.Env{Config: &config.Config{Data: t.TempDir()}, Now: time.Now}, checker, "", 1<<20)
+		keeper := fills.Open(&env.Env{Config: &config.Config{Data: t.TempDir()}, Now: time.Now}, checker, t.TempDir(), 1<<20)
 		server := decisionsServer{DecisionsServer: apiv1.UnimplementedDecisionsServer{}, counters: keeper}
 		ctx := map[codes.Code]context.Context{codes.Canceled: canceled, codes.Unimplemented: t.Context()}[want]
 		if _, err := server.ReportOutcomes(ctx, nil); status.Code(err) != want {

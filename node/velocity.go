@@ -51,10 +51,7 @@ func newCounters(c *config.Velocity, memory uint64) *check.VelocityCounters {
 
 // openFills opens the count log, and the checkpoints of the counters.
 func (n *Node) openFills() *fills.Keeper {
-	dir := ""
-	if n.cfg.Dynamics.Persist {
-		dir = filepath.Join(n.cfg.Data, "velocity")
-	}
+	dir := filepath.Join(n.cfg.Data, "velocity")
 	return fills.Open(n.features.env, n.checker, dir, max(minLogBytes, 2*counterBytes(&n.cfg.Dynamics, n.env.Memory())))
 }
 

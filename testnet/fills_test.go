@@ -224,6 +224,26 @@ func TestLimitsSurviveACrashWithoutSiblings(t *testing.T) {
 	s.waitUntil("n2 has all payments", func() bool { return s.builtInCounts("n2") == s.tried })
 }
 
+func TestNodeThatHasLostItsLogCatchesUpWithASiblingThatWasDown(t *testing.T) {
+	const limit = deniedRules + `  - {id: limit, phase: in, when: payer.count_30d > 9999, advice: deny, reason: {en: A., zh: 甲。}}
+`
+	s := &fillStory{habitNetwork: startCountingNetwork(t, limit), rng: rand.New(rand.NewPCG(1, 176)), up: slices.Clone(habitNodes)}
+	s.pay(100)
+	s.waitUntil("n1 has all payments", func() bool { return s.builtInCounts("n1") == s.tried })
+	s.kill("n1")
+	s.pay(100)
+	s.kill("n2")
+	s.must(os.RemoveAll(filepath.Join(s.Plan.Nodes[0].Dir, "data", "velocity", "log")))
+	s.start("n1")
+	s.pay(50)
+	s.kill("n1")
+	s.start("n1")
+	s.start("n2")
+	for _, name := range habitNodes {
+		s.waitUntil(name+" has all payments", func() bool { return s.builtInCounts(name) == s.tried })
+	}
+}
+
 func TestLimitsAreStaleUntilLostCountersAreFilled(t *testing.T) {
 	const limit = deniedRules + `  - {id: limit, phase: in, when: payer.count_30d > 9999, advice: deny, reason: {en: A., zh: 甲。}}
 `

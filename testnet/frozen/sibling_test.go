@@ -4,8 +4,6 @@ package main
 
 import (
 	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -43,7 +41,7 @@ func (n *mixedNetwork) publishDailyLimit(program string) {
 	n.wantResult(program, "member-1", "", "rules", "publish", "--here", "own.yaml", "--no-trial", "--yes")
 }
 
-func TestReleasedSiblingKeepsItsCounts(t *testing.T) {
+func TestSiblingsKeepTheirCountsThroughUpgradeAndRollback(t *testing.T) {
 	t.Parallel()
 	oldProgram, newProgram := upgradePrograms(t)
 	n := startSiblings(t, oldProgram)
@@ -68,21 +66,22 @@ func TestReleasedSiblingKeepsItsCounts(t *testing.T) {
 
 	pay(upgraded, "before", "pre", "10000")
 	n.restartNode(upgraded, newProgram)
-	wantLeft(upgraded, "90000")
-	pay(upgraded, "before", "in", "10000")
-	pay(upgraded, "new", "pre", "20000")
-	wantLeft(old, "70000")
-	pay(old, "new", "in", "20000")
+	await.Condition(t, "the upgraded node is stale for the limit", func() bool {
+		out, _ := n.run(oldProgram, "member-1", checkAt(upgraded, "too-much", "in", "200000")...)
+		return strings.Contains(out, `"stale":true`)
+	})
 	pay(old, "old", "pre", "5000")
-	wantLeft(upgraded, "65000")
-	pay(upgraded, "old", "in", "5000")
-	wantLeft(upgraded, "65000")
+	wantLeft(old, "85000")
 
-	// The sibling loses its counters, and copies them from the upgraded node.
+	n.restartNode(old, newProgram)
+	wantLeft(upgraded, "85000")
+	pay(upgraded, "old", "in", "5000")
+	pay(upgraded, "new", "pre", "20000")
+	wantLeft(old, "65000")
+
 	n.stopNode(old)
-	if err := os.RemoveAll(filepath.Join(filepath.Dir(n.nodes[old].Config), "data", "velocity")); err != nil {
-		t.Fatal(err)
-	}
+	n.stopNode(upgraded)
+	n.startNode(upgraded, oldProgram)
 	n.startNode(old, oldProgram)
 	wantLeft(old, "65000")
 }

@@ -3,6 +3,7 @@ package fills
 import (
 	"bufio"
 	"context"
+	"io"
 	"math"
 	"slices"
 	"time"
@@ -21,12 +22,12 @@ const (
 	partBytes      = 256 << 10
 )
 
-// CopyCounter sends a sibling a filled counter.
+// CopyCounter sends a sibling a filled counter, or the table of payments for the id 0.
 func (k *Keeper) CopyCounter(req *apiv1.CopyCounterRequest, stream grpc.ServerStreamingServer[apiv1.CopyCounterResponse]) error {
 	k.mu.Lock()
 	c := k.counters[req.Id]
 	k.mu.Unlock()
-	if c == nil || c.Stage() != check.CounterReady {
+	if k.velocity == nil || req.Id != 0 && (c == nil || c.Stage() != check.CounterReady) {
 		return rpcerror.Errorf(problem.NotFound, "id: this node has not filled that counter")
 	}
 	w := bufio.NewWriterSize(partWriter{stream}, partBytes)
@@ -69,20 +70,38 @@ func (r *partReader) Read(into []byte) (int, error) {
 	return n, nil
 }
 
-// copyFrom returns nil if the copy fails. The counter is then tried again after a pause.
-func (k *Keeper) copyFrom(ctx context.Context, s *sibling, c *counter) *start {
-	copied := &start{lacksFrom: math.MaxInt64, source: fromSibling}
-	copyCtx, cancel := context.WithCancel(ctx)
+// copyCheckpoint passes a sibling's checkpoint to load.
+func (k *Keeper) copyCheckpoint(ctx context.Context, s *sibling, id uint64, load func(io.Reader) error) error {
+	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	reader := &partReader{silence: time.AfterFunc(maxCopySilence, cancel)}
 	defer reader.silence.Stop()
 	client, err := k.dial(s)
 	if err == nil {
-		reader.stream, err = client.CopyCounter(copyCtx, &apiv1.CopyCounterRequest{Id: c.ID})
+		reader.stream, err = client.CopyCounter(ctx, &apiv1.CopyCounterRequest{Id: id})
 	}
-	if err == nil {
-		copied.store, err = check.LoadCounter(reader, &copied.note)
+	if err != nil {
+		return err
 	}
+	return load(reader)
+}
+
+// copyPayments lets the node recognize the payments that a copied counter has, even if the log lacks them.
+func (k *Keeper) copyPayments(ctx context.Context, s *sibling) error {
+	err := k.copyCheckpoint(ctx, s, 0, k.checker.AddPayments)
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	k.payments.isOutdated = true
+	return err
+}
+
+// copyFrom returns nil if the copy fails. The counter is then tried again after a pause.
+func (k *Keeper) copyFrom(ctx context.Context, s *sibling, c *counter) *start {
+	copied := &start{lacksFrom: math.MaxInt64, source: fromSibling, sibling: s}
+	err := k.copyCheckpoint(ctx, s, c.ID, func(r io.Reader) (err error) {
+		copied.store, err = check.LoadCounter(r, &copied.note)
+		return err
+	})
 	if err == nil {
 		return copied
 	}

@@ -50,7 +50,10 @@ type manifest struct {
 }
 
 // note is saved with a counter.
-type note struct{ SavedAt, FilledAt, UnloggedUntil int64 }
+type note struct {
+	SavedAt, FilledAt, UnloggedUntil int64
+	HasGap                           bool // a sibling may have payments that the counter lacks
+}
 
 // saved describes a checkpoint on disk. Keeper.mu guards its fields.
 type saved struct {
@@ -85,6 +88,13 @@ func (k *Keeper) removeCheckpoints(keep func(id uint64) bool) (err error) {
 		}
 	}
 	return err
+}
+
+// removeUnused deletes a part of the directory.
+func (k *Keeper) removeUnused(name string) {
+	if err := os.RemoveAll(filepath.Join(k.dir, name)); err != nil {
+		k.env.Log.Warn("failed to delete velocity counters that are no longer saved", "error", err)
+	}
 }
 
 func readManifest(path string) (m manifest) {
@@ -170,7 +180,7 @@ func (k *Keeper) write(w io.Writer, c *counter) (countlog.Positions, error) {
 		return k.velocity.WritePayments(w)
 	}
 	k.mu.Lock()
-	n := note{SavedAt: k.now(), FilledAt: c.FilledAt.Load(), UnloggedUntil: c.unloggedUntil}
+	n := note{SavedAt: k.now(), FilledAt: c.FilledAt.Load(), UnloggedUntil: c.unloggedUntil, HasGap: c.HasGap.Load()}
 	k.mu.Unlock()
 	return k.velocity.WriteCounter(w, c.Counter, n)
 }
@@ -284,7 +294,7 @@ func (k *Keeper) maintain(ctx context.Context) {
 	k.fitMemory()
 	k.maintainOne(ctx, nil, &k.payments, func() { k.velocity.SweepPayments(k.trustedNow()) })
 	for _, c := range k.list() {
-		if store := c.Store(); store != nil && !c.HasGap.Load() { // after a restart, its old file shows the gap again
+		if store := c.Store(); store != nil {
 			k.maintainOne(ctx, c, &c.saved, func() { store.Sweep(k.now()) })
 		}
 	}

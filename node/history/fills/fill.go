@@ -21,7 +21,8 @@ type start struct {
 	// lacksFrom is the time from which the contents lack payments that the log may not have.
 	lacksFrom     int64
 	source        source
-	lacksAttempts bool // the payments of the day before cannot be recognized yet
+	sibling       *sibling // with fromSibling
+	lacksAttempts bool     // the payments of the day before cannot be recognized yet
 }
 
 type source int
@@ -87,6 +88,9 @@ func (k *Keeper) findStarts(ctx context.Context, refill *check.Refill, group []*
 			k.mu.Unlock()
 		}
 	}
+	if i := slices.IndexFunc(starts, func(s *start) bool { return s.sibling != nil }); i >= 0 && err == nil {
+		err = k.copyPayments(ctx, starts[i].sibling)
+	}
 	return starts, err
 }
 
@@ -137,16 +141,18 @@ func (k *Keeper) addDecisions(ctx context.Context, refill *check.Refill, starts 
 		}
 	}
 	job.OnProgress = func(percent uint32) error { return k.noteProgress(refill, starts, percent) }
-	hasAllNodes := slices.ContainsFunc(lacking, func(s *start) bool { return s.source == fromOldRelease }) && k.awaitSiblings(ctx)
+	hasAllNodes := true
 	if len(lacking) > 0 {
+		hasAllNodes = k.awaitSiblings(ctx)
 		until, err = k.Histories.Replay(ctx, job)
 	}
 	for _, s := range starts {
 		from := s.lacksFrom
 		if refill.Enable(s.ID, true); slices.Contains(lacking, s) {
-			from = until
+			// The node may have lost decisions with its log, or have missed them meanwhile.
+			from, s.note.HasGap = until, s.note.HasGap || !hasAllNodes && s.source != fromOldRelease && k.now()-until < day
 		}
-		if hasAllNodes && s.source == fromOldRelease && refill.CompleteSince() <= s.lacksFrom {
+		if hasAllNodes && s.source == fromOldRelease && slices.Contains(lacking, s) && refill.CompleteSince() <= s.lacksFrom {
 			s.UnloggedUntil = max(s.UnloggedUntil, from) // also what a crash has kept out of the old files
 		}
 		if s.source == fromNothing {
@@ -183,7 +189,7 @@ func (k *Keeper) goLive(ctx context.Context, refill *check.Refill, starts []*sta
 		s := starts[slices.IndexFunc(starts, func(s *start) bool { return s.ID == live.ID })]
 		isBetter := live.Store() == nil || !hasGap || s.UnloggedUntil > s.unloggedUntil
 		if isBetter {
-			live.HasGap.Store(hasGap && s.source == fromDisk)
+			live.HasGap.Store(hasGap && s.source == fromDisk || s.note.HasGap)
 		}
 		return isBetter && live == s.Counter && live.Stage() != check.CounterTooLarge
 	})
@@ -215,6 +221,7 @@ func (k *Keeper) noteLive(s *start) bool {
 		k.giveUpGap(s.counter)
 		return false
 	}
+	s.isOutdated = s.isOutdated || s.note.HasGap
 	s.hasFile, s.pending, s.unloggedUntil, s.positions = false, nil, s.UnloggedUntil, s.store.Positions()
 	if s.source == fromSibling {
 		k.manifest.EmptySince = 0
@@ -230,6 +237,7 @@ func (k *Keeper) noteLive(s *start) bool {
 // giveUpGap needs k.mu.
 func (k *Keeper) giveUpGap(c *counter) {
 	if c.HasGap.Swap(false) {
+		c.isOutdated = true
 		k.env.Log.Warn("a velocity counter lacks some payments that none of your nodes can supply, so its rules may undercount until they leave its window", "counter", c.name)
 	}
 }

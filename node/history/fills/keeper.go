@@ -22,8 +22,8 @@ const (
 	startingInterval = 20 * time.Millisecond
 	// retryPause follows a job that has failed.
 	retryPause = 2 * time.Second
-	// maxGapWait ends the wait for a sibling that could repair a counter, because the log is not trimmed meanwhile.
-	maxGapWait = 24 * time.Hour
+	// maxOfferWait is the time in which a sibling that has started begins to fill a counter.
+	maxOfferWait = time.Minute
 
 	day = int64(24 * time.Hour / time.Millisecond)
 )
@@ -91,7 +91,7 @@ type counter struct {
 	excess       *excess // nil unless it was too large, and has not been filled since
 }
 
-// Open opens the count log in dir, which may be empty. The checker must have no rules yet. The log takes about logBytes
+// Open opens the count log in dir. The checker must have no rules yet. The log takes about logBytes
 // on disk.
 func Open(e *env.Env, checker *check.Checker, dir string, logBytes int64) *Keeper {
 	k := &Keeper{
@@ -99,7 +99,12 @@ func Open(e *env.Env, checker *check.Checker, dir string, logBytes int64) *Keepe
 		wake: make(chan struct{}, 1), hasPayments: make(chan struct{}), counters: map[uint64]*counter{},
 	}
 	if k.velocity == nil {
+		k.removeUnused(logDir) // so that the next start knows that it lacks payments
 		return k
+	}
+	if !e.Config.Dynamics.Persist {
+		k.removeUnused("")
+		k.dir = ""
 	}
 	k.isStarting.Store(true)
 	k.openFiles()
@@ -219,7 +224,7 @@ func (k *Keeper) needsJob(c *counter) bool {
 		return c.hasFile || k.isConvertible(c) || stage == check.CounterFilling || !k.mustWait(c)
 	case k.offerFor(c) != nil && (c.HasGap.Load() || k.offerFor(c).counters[c.ID] > c.unloggedUntil):
 		return true
-	case c.HasGap.Load() && (!k.anySibling(func(s *sibling) bool { return !s.isUp || s.isLoading }) || time.Since(c.savedAt) > maxGapWait):
+	case c.HasGap.Load() && !k.anySibling(func(s *sibling) bool { return !s.isUp || time.Since(s.busyAt) < maxOfferWait }):
 		k.giveUpGap(c)
 	case stage == check.CounterBehind && k.isCaughtUp() && !k.anySibling(func(s *sibling) bool { return s.wasOld }):
 		c.SetStage(check.CounterReady)

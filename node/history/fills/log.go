@@ -46,7 +46,7 @@ func (k *Keeper) flushLog(ctx context.Context) {
 
 // Flush writes the log, so that a killed process keeps the outcomes that it has confirmed.
 func (k *Keeper) Flush() {
-	if k.dir != "" && k.isRunning.Load() && k.WriteError() == nil {
+	if k.isRunning.Load() && k.dir != "" && k.WriteError() == nil {
 		k.logSaveError(k.log.Flush())
 	}
 }
@@ -168,7 +168,7 @@ func (k *Keeper) sendNews(req *apiv1.FollowCountsRequest, stream grpc.ServerStre
 		if c.Stage() == check.CounterReady && !c.HasGap.Load() {
 			resp.Counters[c.ID] = c.unloggedUntil
 		}
-		resp.Loading = resp.Loading || c.Stage() == check.CounterBehind && (c.hasFile || c.Store() != nil)
+		resp.Loading = resp.Loading || c.Stage() == check.CounterBehind && (c.hasFile || c.isBusy || c.Store() != nil)
 	}
 	k.mu.Unlock()
 	return stream.Send(resp)

@@ -49,7 +49,7 @@ func TestADroppedCounterWaitsForRoomAndDisplacesNone(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	k := Open(e, checker, "", 1<<20)
+	k := Open(e, checker, t.TempDir(), 1<<20)
 	k.OnFilled = func() {}
 	k.isStarting.Store(false)
 	inUse, added := addCounter(t, k, "1h", 40_000, check.CounterReady), addCounter(t, k, "30d", 200, check.CounterFilling)

@@ -38,6 +38,7 @@ type sibling struct {
 	isOldAccepted bool
 
 	isUp, isLoading bool
+	busyAt          time.Time        // when it came up, or was last loading
 	counters        map[uint64]int64 // that it can copy; see apiv1.FollowCountsResponse
 }
 
@@ -201,6 +202,9 @@ func (k *Keeper) noteCurrent(s *sibling, resp *apiv1.FollowCountsResponse) {
 	defer k.mu.Unlock()
 	if !s.isUp || s.isLoading != resp.Loading || len(s.counters) != len(resp.Counters) {
 		defer k.wakeUp()
+	}
+	if !s.isUp || resp.Loading {
+		s.busyAt = time.Now()
 	}
 	s.isAwaited, s.wasTried, s.wasCurrent = false, true, true
 	s.isUp, s.isLoading, s.counters = true, resp.Loading, resp.Counters
