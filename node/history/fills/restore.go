@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
+	"maps"
 	"os"
 	"path/filepath"
 	"strings"
@@ -21,7 +22,8 @@ func (k *Keeper) registerBackups() {
 	})
 }
 
-// snapshot has new checkpoints, so a backup needs no log.
+// snapshot has no log. It takes the saved checkpoints, which a folder of backups stores once, if the stored decisions have
+// what has followed.
 func (k *Keeper) snapshot() (owndata.Snapshot, error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -34,12 +36,14 @@ func (k *Keeper) snapshot() (owndata.Snapshot, error) {
 		snapshot.Streams = append(snapshot.Streams, owndata.Stream{Name: name, Write: func(w io.Writer, _ uint64) error { return write(w) }})
 	}
 	add(manifestName, func(w io.Writer) error { return errorOf(w.Write(data)) })
-	add(counterName(0), func(w io.Writer) error { return errorOf(k.write(w, nil)) })
-	for id, c := range k.counters {
-		if c.Store() != nil {
-			add(counterName(id), func(w io.Writer) error { return errorOf(k.write(w, c)) })
-		} else if c.hasFile {
+	all := map[uint64]*counter{0: nil}
+	maps.Copy(all, k.counters)
+	for id, c := range all {
+		switch isLive := c == nil || c.Store() != nil; {
+		case k.isSaved(id) && (!isLive || k.env.Config.Decisions.AreStored()):
 			add(counterName(id), func(w io.Writer) error { return copyFile(w, k.pathOf(counterName(id))) })
+		case isLive:
+			add(counterName(id), func(w io.Writer) error { return errorOf(k.write(w, c)) })
 		}
 	}
 	return snapshot, err
