@@ -205,7 +205,7 @@ counters:
 `
 	s := &fillStory{habitNetwork: startSizedNetwork(t, deniedRules, 128<<10)}
 	for payer := range 30_000 { // a node has at least 1 MiB for its counters
-		s.checkAt("n1", fillPayment{fmt.Sprint("T-", payer), payer, 100}, "in", "5411")
+		s.checkAt("n1", fillPayment{fmt.Sprint("T-", payer), payer, 2_000_000}, "in", "5411")
 	}
 	s.publish(recentRules)
 	s.awaitStates("own/recent " + apiv1.CounterTooLarge)

@@ -6,6 +6,7 @@ import (
 	"math/bits"
 	"slices"
 	"sort"
+	"sync"
 
 	"github.com/risknet/risknet/check/internal/attempts"
 	"github.com/risknet/risknet/check/internal/counters"
@@ -223,6 +224,15 @@ func (b *busy) spread(t target, key uint64, all counters.Payments, sumOf func(*c
 	}
 }
 
+// estimates has the counterparties for each number of stamped cells.
+var estimates = sync.OnceValue(func() (all []int) {
+	const maxEstimate = 1 << 22
+	for stamped := range sketchRows*sketchColumns + 1 {
+		all = append(all, sort.Search(maxEstimate, func(n int) bool { return expectedCells(n) >= float64(stamped) }))
+	}
+	return all
+})
+
 // addBusyParties adds the newest counterparties, and as many unnamed ones as the sketch estimates for each time.
 func (c *converter) addBusyParties(key uint64, b *busy) {
 	if !slices.ContainsFunc(c.targets[rules.Attempts], func(t target) bool { return t.HasDistinct }) {
@@ -234,9 +244,8 @@ func (c *converter) addBusyParties(key uint64, b *busy) {
 		listed += int(min(1, n.last))
 	}
 	slices.Sort(b.cells[:])
-	const maxEstimate = 1 << 22
 	for stamped, parties := 1, 0; listed >= newestParties-1 && stamped <= len(b.cells) && b.cells[len(b.cells)-stamped] > 0; stamped++ {
-		estimate := sort.Search(maxEstimate, func(n int) bool { return expectedCells(n) >= float64(stamped) })
+		estimate := estimates()[stamped]
 		for _, t := range c.targets[rules.Attempts] {
 			if at := b.cells[len(b.cells)-stamped] * second; t.HasDistinct {
 				t.AddPayments(key^counters.UnnamedParties, counters.Payments{First: at, Last: at, Count: uint32(estimate - parties)}, c.now)

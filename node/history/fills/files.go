@@ -52,7 +52,7 @@ type manifest struct {
 // note is saved with a counter.
 type note struct {
 	SavedAt, FilledAt, UnloggedUntil int64
-	HasGap                           bool // a sibling may have payments that the counter lacks
+	IsIncomplete                     bool // a sibling may have payments that the counter lacks
 }
 
 // saved describes a checkpoint on disk. Keeper.mu guards its fields.
@@ -180,7 +180,7 @@ func (k *Keeper) write(w io.Writer, c *counter) (countlog.Positions, error) {
 		return k.velocity.WritePayments(w)
 	}
 	k.mu.Lock()
-	n := note{SavedAt: k.now(), FilledAt: c.FilledAt.Load(), UnloggedUntil: c.unloggedUntil, HasGap: c.HasGap.Load()}
+	n := note{SavedAt: k.now(), FilledAt: c.FilledAt.Load(), UnloggedUntil: c.unloggedUntil, IsIncomplete: c.HasGap.Load()}
 	k.mu.Unlock()
 	return k.velocity.WriteCounter(w, c.Counter, n)
 }

@@ -150,7 +150,7 @@ func (k *Keeper) addDecisions(ctx context.Context, refill *check.Refill, starts 
 		from := s.lacksFrom
 		if refill.Enable(s.ID, true); slices.Contains(lacking, s) {
 			// The node may have lost decisions with its log, or have missed them meanwhile.
-			from, s.note.HasGap = until, s.note.HasGap || !hasAllNodes && s.source != fromOldRelease && k.now()-until < day
+			from, s.IsIncomplete = until, s.IsIncomplete || !hasAllNodes && s.source != fromOldRelease && k.now()-until < day
 		}
 		if hasAllNodes && s.source == fromOldRelease && slices.Contains(lacking, s) && refill.CompleteSince() <= s.lacksFrom {
 			s.UnloggedUntil = max(s.UnloggedUntil, from) // also what a crash has kept out of the old files
@@ -189,7 +189,7 @@ func (k *Keeper) goLive(ctx context.Context, refill *check.Refill, starts []*sta
 		s := starts[slices.IndexFunc(starts, func(s *start) bool { return s.ID == live.ID })]
 		isBetter := live.Store() == nil || !hasGap || s.UnloggedUntil > s.unloggedUntil
 		if isBetter {
-			live.HasGap.Store(hasGap && s.source == fromDisk || s.note.HasGap)
+			live.HasGap.Store(hasGap && s.source == fromDisk || s.IsIncomplete)
 		}
 		return isBetter && live == s.Counter && live.Stage() != check.CounterTooLarge
 	})
@@ -221,7 +221,7 @@ func (k *Keeper) noteLive(s *start) bool {
 		k.giveUpGap(s.counter)
 		return false
 	}
-	s.isOutdated = s.isOutdated || s.note.HasGap
+	s.isOutdated = s.isOutdated || s.IsIncomplete
 	s.hasFile, s.pending, s.unloggedUntil, s.positions = false, nil, s.UnloggedUntil, s.store.Positions()
 	if s.source == fromSibling {
 		k.manifest.EmptySince = 0

@@ -63,8 +63,6 @@ func (c ruleChanges) neededFacts() *rules.NeededFacts {
 	return needed
 }
 
-const oneDay = 24 * 60 * minuteMillis
-
 // reach returns how far back the rules look.
 func (c ruleChanges) reach() int64 { return c.longestWindowWithin(math.MaxInt64) }
 
