@@ -22,10 +22,10 @@ var errBadRecords = errors.New("the payments of the other node have an invalid f
 func (c *Checker) Receive(at countlog.Position, frames []byte, onAllowed func(*Query)) error {
 	d, w, q := c.config.Dynamics, c.borrowWorkspace(), new(Query)
 	defer w.giveBack()
-	d.receiving.Lock()
-	defer d.receiving.Unlock()
+	d.registry.Receiving.Lock()
+	defer d.registry.Receiving.Unlock()
 	now := max(c.config.Now().UnixMilli(), w.view.Time) // as in a check
-	d.gate.RLock()
+	d.registry.Gate.RLock()
 	if d.log.SkipTo(at, now) {
 		for _, counter := range d.registry.All() {
 			if s := counter.Store(); s != nil && s.Positions()[at.Run] < at.Offset {
@@ -33,19 +33,19 @@ func (c *Checker) Receive(at countlog.Position, frames []byte, onAllowed func(*Q
 			}
 		}
 	}
-	d.gate.RUnlock()
+	d.registry.Gate.RUnlock()
 	for len(frames) > 0 {
 		frame := countlog.NextFrame(frames)
 		if frame == nil {
 			return errBadRecords
 		}
-		d.gate.RLock()
+		d.registry.Gate.RLock()
 		isNew := d.log.Receive(at, frame, now) && w.decodeRecord(q, at, frame, now)
 		if isNew {
 			w.putAttempt()
 			w.applyDecoded(q)
 		}
-		if d.gate.RUnlock(); isNew && w.record.isAllowed {
+		if d.registry.Gate.RUnlock(); isNew && w.record.isAllowed {
 			onAllowed(q)
 		}
 		at.Offset, frames = at.Offset+int64(len(frame)), frames[len(frame):]
@@ -61,8 +61,8 @@ func (w *workspace) applyDecoded(q *Query) {
 }
 
 func (d *VelocityCounters) pause(visit func(applied countlog.Positions)) {
-	d.gate.Lock()
-	defer d.gate.Unlock()
+	d.registry.Gate.Lock()
+	defer d.registry.Gate.Unlock()
 	visit(d.log.Ends())
 }
 

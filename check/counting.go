@@ -179,8 +179,8 @@ func earlierOf(a *attempts.Attempt) counters.Earlier {
 // commit appends a new record to the log, and applies it.
 func (w *workspace) commit(q *Query) {
 	d := w.checker.config.Dynamics
-	d.gate.RLock()
-	defer d.gate.RUnlock()
+	d.registry.Gate.RLock()
+	defer d.registry.Gate.RUnlock()
 	if d.registry.Version() != w.counting.version {
 		w.useCounters(q, nil)
 	}

@@ -133,8 +133,8 @@ func (r *Refill) GoLive(ctx context.Context, accept func(c *Counter, hasGap bool
 	for passes := 0; passes < 100 && live.log.Ends().BytesAfter(from) > maxPausedBytes; passes++ {
 		replay()
 	}
-	live.gate.Lock()
-	defer live.gate.Unlock()
+	live.registry.Gate.Lock()
+	defer live.registry.Gate.Unlock()
 	if replay(); ctx.Err() != nil {
 		return ctx.Err()
 	}

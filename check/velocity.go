@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"iter"
 	"math"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -27,11 +26,6 @@ type VelocityCounters struct {
 	payments *attempts.Table
 	log      *countlog.Log // nil unless the counters are a node's
 
-	// gate is read-locked from before a record enters the log until it is applied. So whoever locks it finds exactly the
-	// log's records in all counters that have a store.
-	gate      sync.RWMutex
-	receiving sync.Mutex
-
 	bytes, room, habitBytes int64
 
 	refilled      *Refill // nil unless these counters are its own
@@ -40,7 +34,6 @@ type VelocityCounters struct {
 	uniques    atomic.Uint64
 	lastSeen   [1024]atomic.Int64         // see nextSeen
 	keyChanges atomic.Pointer[keyChanges] // nil while the first token key is the only one
-	rates      rates
 }
 
 // Types for the part of a node that fills, saves and copies counters.

@@ -47,6 +47,12 @@ func (c *Counter) SetStage(s Stage) { c.stage.Store(int32(s)) }
 // Registry holds the counters of a node. It is safe for concurrent use. Until [Registry.Manage] is called, all counters
 // count and are filled from the start, as in a backtest.
 type Registry struct {
+	// Gate is read-locked from before a record enters the log until it is applied. So whoever locks it finds exactly the
+	// log's records in all counters that have a store.
+	Gate sync.RWMutex
+	// Receiving is locked while a sibling's records are applied, so that each run keeps its order.
+	Receiving sync.Mutex
+
 	recentBytes int64
 
 	mu       sync.Mutex // for changes

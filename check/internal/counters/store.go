@@ -33,6 +33,8 @@ type Store struct {
 	since        atomic.Int64 // the time of the own institution's oldest payment
 	lostUntil    atomic.Int64
 
+	rate rate
+
 	guestsMu sync.RWMutex
 	guests   map[uint64]int64 // like since
 }
@@ -41,7 +43,7 @@ type shard struct {
 	mu        sync.Mutex
 	currency  uint16             // the usual one, which the first tile sets
 	positions countlog.Positions // like those of the store, but may be later
-	added     int64              // see Store.Added
+	added     int64              // the live payments that have taken memory; those of a busy subject take none
 	recent    recent
 	lost      []bounds
 	links     lists.Table[link]
@@ -288,12 +290,6 @@ func (s *Store) Bytes() (bytes int64) {
 // Subjects returns about the number of subjects.
 func (s *Store) Subjects() (count int) {
 	s.eachShard(func(sh *shard) { count += sh.tiles.Keys() + sh.totals.Keys() + sh.habits.Keys() })
-	return count
-}
-
-// Added returns how many live payments have taken memory since the store was made. Those of a busy subject take none.
-func (s *Store) Added() (count int64) {
-	s.eachShard(func(sh *shard) { count += sh.added })
 	return count
 }
 
