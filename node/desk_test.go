@@ -13,6 +13,7 @@ import (
 	"github.com/risknet/risknet/node/controls/losses"
 	"github.com/risknet/risknet/node/controls/owncontrols"
 	"github.com/risknet/risknet/node/controls/ownrules"
+	"github.com/risknet/risknet/node/history/fills"
 	"github.com/risknet/risknet/node/serving"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
@@ -94,6 +95,7 @@ func (node *testNode) openState() {
 	must(prepareOwnData(&node.cfg, node.now()))
 	node.features.losses, err = losses.Open(node.features.env)
 	must(err)
+	node.features.fills = &fills.Keeper{} // it saves nothing
 	must(node.openFeatures())
 	node.rules.off = &rulesOff{base: &node.base, checker: node.checker}
 	node.rules.memory = &paymentMemory{base: &node.base, checker: node.checker}
