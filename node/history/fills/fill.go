@@ -227,9 +227,9 @@ func (k *Keeper) noteLive(s *start) bool {
 		k.manifest.EmptySince = 0
 	}
 	if s.Stage() == check.CounterFilling {
-		s.Counter.FilledAt.Store(cmp.Or(s.note.FilledAt, k.now()))
+		s.Counter.FilledAt.Store(cmp.Or(s.FilledAt, k.now()))
 	} else {
-		s.Counter.FilledAt.CompareAndSwap(0, s.note.FilledAt)
+		s.Counter.FilledAt.CompareAndSwap(0, s.FilledAt)
 	}
 	return true
 }
