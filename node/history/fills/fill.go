@@ -193,6 +193,7 @@ func (k *Keeper) goLive(ctx context.Context, refill *check.Refill, starts []*sta
 		}
 		return isBetter && live == s.Counter && live.Stage() != check.CounterTooLarge
 	})
+	k.fitMemory() // the log may have made a new counter too large
 	hasChanged := false
 	for i := 0; i < len(starts) && err == nil; i++ {
 		s := starts[i]
