@@ -17,7 +17,7 @@ func (d *VelocityCounters) UseLog(log *countlog.Log) {
 
 var errBadRecords = errors.New("the payments of the other node have an invalid format")
 
-// Receive adds the frames of a sibling's log, and counts those that are new. onAllowed gets a query for each payment
+// Receive adds the frames of a sibling's log, and counts the new records. onAllowed gets a query for each payment
 // that was allowed, with the first half of each token.
 func (c *Checker) Receive(at countlog.Position, frames []byte, onAllowed func(*Query)) error {
 	d, w, q := c.config.Dynamics, c.borrowWorkspace(), new(Query)

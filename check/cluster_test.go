@@ -8,7 +8,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// cluster is the nodes of one institution. It does for them what package fills does for real ones.
+// cluster is the nodes of one institution. It saves, loads and connects their counters, like package fills.
 type cluster struct {
 	t       testing.TB
 	now     *int64
@@ -158,7 +158,7 @@ func (c *cluster) interrupt(i, how int) {
 	c.exchange()
 }
 
-// check sends a query to one of the nodes, and compares its facts with those of the single node.
+// check sends a query to one of the nodes, and compares the result with the single node's facts.
 func (c *cluster) check(q *Query, node int) {
 	c.t.Helper()
 	same := *q

@@ -39,7 +39,7 @@ type usedCounter struct {
 }
 
 // useCounters finds the subjects of the wanted counters, and of all others that the record can change. So a counter
-// misses no record while the rules change, and has those of guests.
+// misses no record while the rules change, and also gets the payments of guests.
 func (w *workspace) useCounters(q *Query, wanted []*rules.Counter) {
 	d, registry := &w.counting, w.checker.config.Dynamics.registry
 	d.version, d.uses = registry.Version(), d.uses[:0]
