@@ -35,6 +35,14 @@ func (c *Checker) NewRefill() *Refill {
 	return r
 }
 
+// NewLiveRefill returns a refill that adds decisions to the node's own contents, and so needs no [Refill.GoLive]. These
+// were converted from old files, which end at a time.
+func (c *Checker) NewLiveRefill(convertedUntil int64) *Refill {
+	r := c.NewRefill()
+	r.config.Dynamics.payments, r.convertedUntil = c.config.Dynamics.payments, convertedUntil
+	return r
+}
+
 // Add adds a counter with the contents that it begins with.
 func (r *Refill) Add(definition *rules.Counter, s *CounterStore) {
 	registry := r.config.Dynamics.registry

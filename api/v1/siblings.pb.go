@@ -822,10 +822,13 @@ type FollowCountsResponse struct {
 	// The counters that it can copy, by id. Each has the payments that v0.10.0 and earlier releases have checked up to
 	// this time, in Unix milliseconds.
 	Counters map[uint64]int64 `protobuf:"bytes,5,rep,name=counters,proto3" json:"counters,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
-	// The same time for the node itself. The log has none of those payments.
+	// The same time for the node itself. The log has no payment that such a release has checked.
 	UnloggedUntilMs int64 `protobuf:"varint,6,opt,name=unlogged_until_ms,json=unloggedUntilMs,proto3" json:"unlogged_until_ms,omitempty"`
 	// The called node is still loading its counters, so it will be able to copy more of them.
-	Loading       bool `protobuf:"varint,7,opt,name=loading,proto3" json:"loading,omitempty"`
+	Loading bool `protobuf:"varint,7,opt,name=loading,proto3" json:"loading,omitempty"`
+	// While it converts the counters of such a release: when its log began. Its stored decisions have the earlier
+	// payments. It is 0 if the node stores no decisions.
+	LogSinceMs    int64 `protobuf:"varint,8,opt,name=log_since_ms,json=logSinceMs,proto3" json:"log_since_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -909,6 +912,13 @@ func (x *FollowCountsResponse) GetLoading() bool {
 	return false
 }
 
+func (x *FollowCountsResponse) GetLogSinceMs() int64 {
+	if x != nil {
+		return x.LogSinceMs
+	}
+	return 0
+}
+
 var File_risknet_v1_siblings_proto protoreflect.FileDescriptor
 
 const file_risknet_v1_siblings_proto_rawDesc = "" +
@@ -973,7 +983,7 @@ const file_risknet_v1_siblings_proto_rawDesc = "" +
 	"\x04ends\x18\x01 \x03(\v2).risknet.v1.FollowCountsRequest.EndsEntryR\x04ends\x1a7\n" +
 	"\tEndsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\x06R\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"\xc1\x02\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"\xe3\x02\n" +
 	"\x14FollowCountsResponse\x12\x10\n" +
 	"\x03run\x18\x01 \x01(\x06R\x03run\x12\x16\n" +
 	"\x06offset\x18\x02 \x01(\x03R\x06offset\x12\x16\n" +
@@ -981,7 +991,9 @@ const file_risknet_v1_siblings_proto_rawDesc = "" +
 	"\acurrent\x18\x04 \x01(\bR\acurrent\x12J\n" +
 	"\bcounters\x18\x05 \x03(\v2..risknet.v1.FollowCountsResponse.CountersEntryR\bcounters\x12*\n" +
 	"\x11unlogged_until_ms\x18\x06 \x01(\x03R\x0funloggedUntilMs\x12\x18\n" +
-	"\aloading\x18\a \x01(\bR\aloading\x1a;\n" +
+	"\aloading\x18\a \x01(\bR\aloading\x12 \n" +
+	"\flog_since_ms\x18\b \x01(\x03R\n" +
+	"logSinceMs\x1a;\n" +
 	"\rCountersEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\x04R\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x012\x86\x03\n" +

@@ -41,7 +41,7 @@ type SiblingsClient interface {
 	CopyNow(ctx context.Context, in *CopyNowRequest, opts ...grpc.CallOption) (*CopyNowResponse, error)
 	// FollowCounts sends the called node's count log from the caller's positions on, for as long as the call lasts.
 	FollowCounts(ctx context.Context, in *FollowCountsRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[FollowCountsResponse], error)
-	// CopyCounter sends the checkpoint of a filled counter.
+	// CopyCounter sends the checkpoint of a filled counter, or for the id 0 that of the table of payments.
 	CopyCounter(ctx context.Context, in *CopyCounterRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[CopyCounterResponse], error)
 	// CopyLogs lists the files of the called node's decisions, outcomes and findings, and returns parts of them.
 	CopyLogs(ctx context.Context, in *CopyLogsRequest, opts ...grpc.CallOption) (*CopyLogsResponse, error)
@@ -136,7 +136,7 @@ type SiblingsServer interface {
 	CopyNow(context.Context, *CopyNowRequest) (*CopyNowResponse, error)
 	// FollowCounts sends the called node's count log from the caller's positions on, for as long as the call lasts.
 	FollowCounts(*FollowCountsRequest, grpc.ServerStreamingServer[FollowCountsResponse]) error
-	// CopyCounter sends the checkpoint of a filled counter.
+	// CopyCounter sends the checkpoint of a filled counter, or for the id 0 that of the table of payments.
 	CopyCounter(*CopyCounterRequest, grpc.ServerStreamingServer[CopyCounterResponse]) error
 	// CopyLogs lists the files of the called node's decisions, outcomes and findings, and returns parts of them.
 	CopyLogs(context.Context, *CopyLogsRequest) (*CopyLogsResponse, error)

@@ -795,6 +795,11 @@ func (m *FollowCountsResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) 
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.LogSinceMs != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.LogSinceMs))
+		i--
+		dAtA[i] = 0x40
+	}
 	if m.Loading {
 		i--
 		if m.Loading {
@@ -1173,6 +1178,9 @@ func (m *FollowCountsResponse) SizeVT() (n int) {
 	}
 	if m.Loading {
 		n += 2
+	}
+	if m.LogSinceMs != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.LogSinceMs))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -3325,6 +3333,25 @@ func (m *FollowCountsResponse) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
 				}
 			}
 			m.Loading = bool(v != 0)
+		case 8:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field LogSinceMs", wireType)
+			}
+			m.LogSinceMs = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.LogSinceMs |= int64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -59,6 +59,8 @@ var removedOnPurpose = []string{
 	// Only siblings called these. They now exchange the count log.
 	"/risknet.v1.Siblings/FollowPayments",
 	"/risknet.v1.Siblings/ListCounters",
+	// A backtest had this only if its counters had evicted payments, which they never do now.
+	"counts_too_low",
 }
 
 // requiredNames returns the lines of a released file that must still exist.

@@ -3,9 +3,13 @@
 package main
 
 import (
+	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -14,7 +18,14 @@ import (
 
 const dailyLimit = `name: own
 on_error: {pre: step_up, in: step_up, post: observe}
+counters: {year: {by: payer, only: paid, window: 366d}}
 rules:
+  - id: yearly
+    phase: [pre, in]
+    when: counters.year.amount + payment.amount > 100000
+    advice: limit
+    limit: 100000 - counters.year.amount
+    reason: {en: Above the limit., zh: 超过限额。}
   - id: daily
     phase: [pre, in]
     when: payment.currency == "CNY" && payer.paid_amount_today + payment.amount > 100000
@@ -56,7 +67,7 @@ func TestSiblingsKeepTheirCountsThroughUpgradeAndRollback(t *testing.T) {
 		t.Helper()
 		await.Condition(t, n.nodes[node].Name+" offers "+amount, func() bool {
 			out, _ := n.run(oldProgram, "member-1", checkAt(node, "too-much", "in", "200000")...) // limit has an exit code
-			return strings.Contains(out, `"limit_amount":`+amount+",") && !strings.Contains(out, "too few payments")
+			return strings.Count(out, `"limit_amount":`+amount) == 3 && !strings.Contains(out, "too few payments") && !strings.Contains(out, `"stale":true`)
 		})
 	}
 	pay := func(node int, id, phase, amount string) {
@@ -71,19 +82,45 @@ func TestSiblingsKeepTheirCountsThroughUpgradeAndRollback(t *testing.T) {
 		return strings.Contains(out, `"stale":true`)
 	})
 	pay(old, "old", "pre", "5000")
+	pay(old, "declined", "pre", "7000")
+	_, _ = n.run(oldProgram, "member-1", "decision", "outcome", "declined", "--transaction", "declined", "--endpoint", n.nodes[old].API) // it cannot tell the other node
 	wantLeft(old, "85000")
 
-	n.restartNode(old, newProgram)
+	n.stopNode(old)
+	release := n.holdConversion(old)
+	n.startNode(old, newProgram)
 	wantLeft(upgraded, "85000")
 	pay(upgraded, "old", "in", "5000")
+	pay(upgraded, "before", "in", "10000")
 	pay(upgraded, "new", "pre", "20000")
+	wantLeft(upgraded, "65000")
+	release()
 	wantLeft(old, "65000")
+	wantLeft(upgraded, "65000")
 
 	n.stopNode(old)
 	n.stopNode(upgraded)
 	n.startNode(upgraded, oldProgram)
 	n.startNode(old, oldProgram)
 	wantLeft(old, "65000")
+}
+
+// holdConversion puts a pipe in the place of a stopped node's declared counter. So the node converts until release.
+func (n *mixedNetwork) holdConversion(node int) (release func()) {
+	n.t.Helper()
+	files, _ := filepath.Glob(filepath.Join(filepath.Dir(n.nodes[node].Config), "data", "velocity", "declared", "*.counter"))
+	if len(files) != 1 {
+		n.t.Fatalf("got the counters %v", files)
+	}
+	data, err := os.ReadFile(files[0])
+	if err = errors.Join(err, os.Rename(files[0], files[0]+".held"), syscall.Mkfifo(files[0], 0o600)); err != nil {
+		n.t.Fatal(err)
+	}
+	return func() {
+		if err := errors.Join(os.WriteFile(files[0], data, 0o600), os.Rename(files[0]+".held", files[0])); err != nil {
+			n.t.Fatal(err)
+		}
+	}
 }
 
 func TestReleasedSiblingSharesIdentityChecks(t *testing.T) {

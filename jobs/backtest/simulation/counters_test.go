@@ -82,7 +82,7 @@ func TestRulesOnCountersMatchAsInAPlainModel(t *testing.T) {
 		return nil
 	}
 	result, err := Run(t.Context(), h, o)
-	if err != nil || result.HasLostCounts {
+	if err != nil {
 		t.Fatalf("got %+v, %v", result, err)
 	}
 	for i, r := range counterRules {

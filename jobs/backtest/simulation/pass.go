@@ -20,11 +20,10 @@ type pass struct {
 	scorer      *scorer                                                     // may be nil
 	onVerdict   func(n *network, p *history.Payment, v *risk.Verdict) error // may be nil
 
-	tally         *Tally
-	hasLostCounts bool
-	today         int64 // the simulated day, in days since the Unix epoch
-	nextRefund    int   // index in History.Refunds
-	retries       retries
+	tally      *Tally
+	today      int64 // the simulated day, in days since the Unix epoch
+	nextRefund int   // index in History.Refunds
+	retries    retries
 }
 
 func newPass(p *plan) *pass {
@@ -89,7 +88,6 @@ func (s *pass) replayPayments(ctx context.Context, n *network, progress *progres
 			progress.add(paymentsPerStep)
 		}
 	}
-	s.noteLostCounts(n)
 	return nil
 }
 
@@ -105,7 +103,6 @@ func (s *pass) advanceTo(n *network, at int64) error {
 	if at/day == s.today {
 		return nil
 	}
-	s.noteLostCounts(n)
 	s.today = at / day
 	if s.options.RestThreshold == 0 {
 		return nil
@@ -153,15 +150,6 @@ func (s *pass) report(n *network, p checkedPayment) error {
 		return s.reportFraud(n, m, p)
 	default:
 		return nil
-	}
-}
-
-func (s *pass) noteLostCounts(n *network) {
-	if s.scorer == nil || !s.neededFacts.HasLimits() {
-		return
-	}
-	for _, m := range n.members {
-		s.hasLostCounts = s.hasLostCounts || m.checker.FindMemoryShortage().LacksCounts
 	}
 }
 

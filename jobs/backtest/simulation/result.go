@@ -24,8 +24,6 @@ type Result struct {
 	CannotMatch map[string][]string
 	// DefaultedFacts counts the payments for which an own fact was missing or unreadable, by its field.
 	DefaultedFacts map[string]int
-	// HasLostCounts is set if the counters have forgotten payments that a rule reads.
-	HasLostCounts bool
 }
 
 // Tally is what one policy has come to.

@@ -58,7 +58,7 @@ func Run(ctx context.Context, h *history.History, o Options) (*Result, error) {
 	}
 	scorer.card.Sort()
 	result.Card, result.DefaultedFacts = scorer.card, scorer.defaultedFacts
-	result.HasAmountRule, result.HasLostCounts = p.hasAmountRule, shared.hasLostCounts
+	result.HasAmountRule = p.hasAmountRule
 	result.Payees, result.Reviewed = scorer.payees.byCost(h), scorer.reviewed
 	result.CannotMatch = p.findRulesThatCannotMatch()
 	return result, nil

@@ -198,6 +198,7 @@ func (k *Keeper) step(ctx context.Context, view *check.View, hasRules bool) {
 	}
 	k.endConversion()
 	k.updateOwed()
+	k.startRecount(ctx)
 	groups := map[int][]*counter{}
 	for _, c := range k.counters {
 		if store := c.Store(); store != nil {
@@ -226,7 +227,7 @@ func (k *Keeper) needsJob(c *counter) bool {
 		return true
 	case c.HasGap.Load() && !k.anySibling(func(s *sibling) bool { return !s.isUp || time.Since(s.busyAt) < maxOfferWait }):
 		k.giveUpGap(c)
-	case stage == check.CounterBehind && k.isCaughtUp() && !k.anySibling(func(s *sibling) bool { return s.wasOld }):
+	case stage == check.CounterBehind && k.isCaughtUp() && !k.anySibling((*sibling).hasUnloggedPayments):
 		c.SetStage(check.CounterReady)
 	}
 	return false

@@ -164,6 +164,9 @@ func (k *Keeper) sendNews(req *apiv1.FollowCountsRequest, stream grpc.ServerStre
 	k.mu.Lock()
 	resp := &apiv1.FollowCountsResponse{Current: true, Counters: map[uint64]int64{}, UnloggedUntilMs: k.manifest.UnloggedUntil}
 	resp.Loading = k.isStarting.Load() && k.manifest.Filled != nil || k.oldFiles != nil
+	if k.oldFiles != nil && k.env.Config.Decisions.AreStored() {
+		resp.LogSinceMs = k.manifest.LogSince
+	}
 	for _, c := range k.counters {
 		if c.Stage() == check.CounterReady && !c.HasGap.Load() {
 			resp.Counters[c.ID] = c.unloggedUntil

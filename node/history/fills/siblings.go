@@ -26,6 +26,7 @@ const maxSilence = 5 * heartbeat
 // sibling is another node of the institution. Keeper.mu guards its fields.
 type sibling struct {
 	id   risk.ID
+	name string
 	stop context.CancelFunc
 
 	// isAwaited is set for one that the node had at its start, until that answers. Only it can have counted payments that
@@ -36,11 +37,16 @@ type sibling struct {
 	wasOld     bool // it has run a release without a count log, and has not converted its counters yet
 	// isOldAccepted takes the place of wasOld once a person has ended the wait.
 	isOldAccepted bool
+	isRecounted   bool // the counters have its stored decisions, in place of its converted counters
 
 	isUp, isLoading bool
 	busyAt          time.Time        // when it came up, or was last loading
 	counters        map[uint64]int64 // that it can copy; see apiv1.FollowCountsResponse
+	logSince        int64            // likewise
 }
+
+// hasUnloggedPayments reports whether the counters lack what the sibling has checked under an earlier release.
+func (s *sibling) hasUnloggedPayments() bool { return s.wasOld && !s.isRecounted }
 
 // anySibling needs k.mu, like the other methods down to follow.
 func (k *Keeper) anySibling(test func(*sibling) bool) bool {
@@ -64,7 +70,7 @@ func (k *Keeper) followSiblings(ctx context.Context, nodes []*risk.NodeRecord) {
 			continue
 		}
 		if k.siblings[n.Node] = known[n.Node]; known[n.Node] == nil {
-			s := &sibling{id: n.Node, isAwaited: known == nil, wasTried: known != nil, wasOld: known == nil && k.manifest.HasOldSibling}
+			s := &sibling{id: n.Node, name: n.Name, isAwaited: known == nil, wasTried: known != nil, wasOld: known == nil && k.manifest.HasOldSibling}
 			var followCtx context.Context
 			followCtx, s.stop = context.WithCancel(ctx)
 			k.siblings[n.Node] = s
@@ -100,7 +106,7 @@ func (k *Keeper) mustWait(c *counter) bool {
 
 // awaitsSibling reports whether the counters stay behind until a sibling returns, or is upgraded.
 func (k *Keeper) awaitsSibling() bool {
-	return k.isOwed && k.anySibling(func(s *sibling) bool { return s.wasOld || s.isAwaited && s.wasTried })
+	return k.isOwed && k.anySibling(func(s *sibling) bool { return s.hasUnloggedPayments() || s.isAwaited && s.wasTried })
 }
 
 // owedPath is a file that exists from a start without counters until the node has them. It cannot tell meanwhile how
@@ -207,7 +213,7 @@ func (k *Keeper) noteCurrent(s *sibling, resp *apiv1.FollowCountsResponse) {
 		s.busyAt = time.Now()
 	}
 	s.isAwaited, s.wasTried, s.wasCurrent = false, true, true
-	s.isUp, s.isLoading, s.counters = true, resp.Loading, resp.Counters
+	s.isUp, s.isLoading, s.counters, s.logSince = true, resp.Loading, resp.Counters, resp.LogSinceMs
 	k.manifest.LogSince = max(k.manifest.LogSince, resp.UnloggedUntilMs)
 	if (s.wasOld || s.isOldAccepted) && !s.isLoading {
 		k.noteUpgradedSibling(s)

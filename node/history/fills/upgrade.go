@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"maps"
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -12,17 +13,21 @@ import (
 
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/check/countlog"
+	"github.com/risknet/risknet/node/history/trials"
 	"github.com/risknet/risknet/rules"
 )
 
 // Releases up to v0.10.0 had no count log. The first start converts their files, and leaves them for a rollback.
 //
-// Such a sibling sends no payments to an upgraded node, which is therefore stale for limits. Once the sibling has
-// converted its own files, its counters have all that either node has checked without a log, and replace the other's.
+// Such a sibling sends no payments to an upgraded node, which is therefore stale for limits. When the sibling restarts
+// with this release, the node counts its stored decisions, so that limits need not wait for its conversion. The sibling's
+// converted counters have all that either node has checked without a log, and then replace the node's.
 
 const (
 	oldDeclaredDir, oldManifestName = "declared", "filled.json"
 	oldFilesMillis                  = 7 * day
+	// oldLagMillis is how far the old files may lag behind a sibling's checks.
+	oldLagMillis = 2000
 )
 
 // upgrade is the part of the manifest about those releases.
@@ -31,6 +36,7 @@ type upgrade struct {
 	ConvertedAt   int64              // 0 until all their counters are saved anew
 	Converted     countlog.Positions // the records that the old files have, because a rollback has counted their decisions
 	HasOldSibling bool
+	RecountedTo   int64 // the end of the last recount of a sibling's decisions, which must not be repeated after a crash
 }
 
 // findOldFiles sets k.oldFiles, unless they have been converted and have not changed since.
@@ -144,7 +150,7 @@ func (k *Keeper) noteOldSibling(s *sibling) {
 	if s.isOldAccepted {
 		return
 	}
-	if s.wasOld, k.manifest.HasOldSibling = true, true; !k.isOwed {
+	if s.wasOld, s.isRecounted, k.manifest.HasOldSibling = true, false, true; !k.isOwed {
 		k.owe()
 	}
 	for _, c := range k.counters {
@@ -161,4 +167,48 @@ func (k *Keeper) noteUpgradedSibling(s *sibling) {
 			c.HasGap.Store(true)
 		}
 	}
+}
+
+// startRecount starts to count the decisions of a sibling that converts its files. The caller holds k.mu.
+func (k *Keeper) startRecount(ctx context.Context) {
+	group := slices.Collect(maps.Values(k.counters))
+	isUnready := func(c *counter) bool { return c.isBusy || c.Store() == nil || c.unloggedUntil <= 1 }
+	for _, s := range k.siblings {
+		to := s.logSince
+		if !s.wasOld || to <= k.manifest.RecountedTo || !k.env.Config.Decisions.AreStored() || !k.isCaughtUp() || slices.ContainsFunc(group, isUnready) {
+			continue
+		}
+		from := int64(math.MaxInt64)
+		for _, c := range group {
+			c.isBusy, from = true, min(from, c.unloggedUntil)
+		}
+		k.manifest.RecountedTo = to
+		k.jobs.Go(func() { k.recount(ctx, s, group, min(from, to), to) })
+	}
+}
+
+// recount adds a sibling's decisions of a period to the live counters. If that fails, they wait for its conversion.
+func (k *Keeper) recount(ctx context.Context, s *sibling, group []*counter, from, to int64) {
+	k.saveManifest()
+	refill := k.checker.NewLiveRefill(from)
+	job := trials.Replay{
+		Into: refill, Origin: s.name, From: from - oldLagMillis, To: func() int64 { return to }, IsAwaited: true,
+		OnRecord: func(int64) {}, OnProgress: func(uint32) error { return nil },
+	}
+	for _, c := range group {
+		if store := c.Store(); store != nil { // a lack of memory may have dropped it
+			refill.Add(c.Counter.Counter, store)
+		}
+	}
+	_, err := k.Histories.Replay(ctx, job)
+	if err != nil && ctx.Err() == nil {
+		k.env.Log.Warn("failed to copy from another node of this institution", "kind", "decisions", "node", s.id, "error", err)
+	}
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	s.isRecounted = err == nil && refill.CompleteSince() <= from
+	for _, c := range group {
+		c.isBusy = false
+	}
+	k.wakeUp()
 }

@@ -16,6 +16,8 @@ type mergedHistory struct {
 	archive *decisions.Archive
 	survey  *apiv1.HistorySurvey
 	err     error // ends the reading
+
+	onlyOrigin string // empty for all
 }
 
 // surveyHistory requires a node that keeps decisions.
@@ -57,7 +59,9 @@ func (h *mergedHistory) peek(ctx context.Context, o *originHistory, to int64) *a
 func (h *mergedHistory) each(ctx context.Context, period *apiv1.ReadHistoryRequest, visit func(record *apiv1.HistoryRecord) bool) {
 	var origins []*originHistory
 	for _, name := range h.archive.Origins() {
-		origins = append(origins, &originHistory{name: name, onlyOutcomes: period.OnlyOutcomes, next: period.FromMs})
+		if h.onlyOrigin == "" || h.onlyOrigin == name {
+			origins = append(origins, &originHistory{name: name, onlyOutcomes: period.OnlyOutcomes, next: period.FromMs})
+		}
 	}
 	for h.err == nil {
 		var source *originHistory

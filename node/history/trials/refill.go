@@ -3,21 +3,31 @@ package trials
 import (
 	"cmp"
 	"context"
+	"errors"
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/node/base/env"
 	"github.com/risknet/risknet/node/serving/decisions"
 	"github.com/risknet/risknet/risk"
 )
 
-// maxPasses bounds how often a replay follows a count log whose start moves on.
-const maxPasses = 10
+const (
+	// maxPasses bounds how often a replay follows a count log whose start moves on.
+	maxPasses = 10
+	// A node that has just started answers within maxOriginWait.
+	maxOriginWait, originPause = 10 * time.Second, 20 * time.Millisecond
+)
+
+var errSilentOrigin = errors.New("the node does not answer")
 
 // Replay describes a replay of the merged history of the institution's nodes, with that of their guests.
 type Replay struct {
 	Into *check.Refill
-	From int64
+	// Origin, if not empty, is the only node whose records count. The replay fails unless that answers.
+	Origin string
+	From   int64
 	// To returns the end, which may move on meanwhile.
 	To func() int64
 	// OutcomesFrom is the time of the oldest check whose authorization matters. It may precede From.
@@ -66,13 +76,18 @@ func (s *Service) Replay(ctx context.Context, job Replay) (until int64, err erro
 }
 
 func (s *Service) openHistory(ctx context.Context, job Replay) (*mergedHistory, error) {
-	if err := s.answers.Copies.Await(ctx, job.From); err != nil {
-		return nil, err
+	isSilent := func() bool { return job.Origin != "" && !s.answers.Copies.IsAnswering(job.Origin) }
+	for start := time.Now(); isSilent() && time.Since(start) < maxOriginWait && ctx.Err() == nil; {
+		env.Pause(ctx, originPause)
+	}
+	if err := s.answers.Copies.Await(ctx, job.From); err != nil || isSilent() {
+		return nil, cmp.Or(err, errSilentOrigin)
 	}
 	history, err := s.surveyHistory(ctx, &apiv1.SurveyHistoryRequest{FromMs: max(0, job.From), ToMs: job.To(), Limit: 1})
 	if err != nil {
 		return nil, err
 	}
+	history.onlyOrigin = job.Origin
 	completeSince := history.survey.KeptFromMs
 	for _, gap := range history.survey.Gaps {
 		if gap.Checks > 0 { // a crash loses only moments

@@ -35,7 +35,6 @@ type replayJSON struct {
 	Card                  scorecard.Card      `json:"scorecard"`
 	CannotMatch           map[string][]string `json:"cannot_match"`
 	DefaultedFacts        map[string]int      `json:"defaulted_facts"`
-	HasLostCounts         bool                `json:"counts_too_low"`
 	Payees                reportedPayees      `json:"payees"`
 
 	first, last int64          // the times of From and To
@@ -69,7 +68,7 @@ func newReplayJSON(h *history.History, remarks history.Remarks, o *simulation.Op
 		Institutions: r.Institutions, AreInstitutionsMadeUp: o.Institutions > 1, DelayHours: o.Delay.Hours(),
 		IsSimulated: h.IsSimulated, Scenarios: countsByScenarioName(r.Frauds), ByPolicy: map[string]policyTally{},
 		FraudsCaught: r.Card.Stopped.Frauds.Payments, GenuineStopped: r.Card.Stopped.Good.Payments,
-		Input: remarks, Card: r.Card, CannotMatch: r.CannotMatch, DefaultedFacts: r.DefaultedFacts, HasLostCounts: r.HasLostCounts,
+		Input: remarks, Card: r.Card, CannotMatch: r.CannotMatch, DefaultedFacts: r.DefaultedFacts,
 		Payees: newReportedPayees(h, r.Payees), Reviewed: r.Reviewed,
 	}
 	out.From, out.To = cli.TimeText(out.first), cli.TimeText(out.last)

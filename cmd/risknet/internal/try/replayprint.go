@@ -93,9 +93,6 @@ func (out *replayJSON) printRemarks(w io.Writer) {
 	for _, name := range slices.Sorted(maps.Keys(out.DefaultedFacts)) {
 		cli.Printf(w, "facts.%s: missing or not of the declared type, so its default applies unless it is required: %s\n", name, i18n.Count(out.DefaultedFacts[name], "row"))
 	}
-	if out.HasLostCounts {
-		cli.Printf(w, "warning: the velocity counters were full, so velocity rules may have missed payments; replay fewer payers at a time\n")
-	}
 }
 
 func (out *replayJSON) printPolicies(w io.Writer) {
