@@ -42,8 +42,9 @@ func (c *Checker) Receive(at countlog.Position, frames []byte, onAllowed func(*Q
 		d.registry.Gate.RLock()
 		isNew := d.log.Receive(at, frame, now) && w.decodeRecord(q, at, frame, now)
 		if isNew {
-			w.putAttempt()
+			d.payments.Warm(w.record.order, &w.counting.lines)
 			w.applyDecoded(q)
+			w.putAttempt()
 		}
 		if d.registry.Gate.RUnlock(); isNew && w.record.isAllowed {
 			onAllowed(q)

@@ -134,11 +134,12 @@ func (w *workspace) partsOf(q *Query, c *usedCounter, first, second int) usePart
 			distinct.Role = risk.RolePayee
 		}
 	}
-	if parts.distinct = w.findOne(q, distinct, -1); parts.distinct == first && distinct.Kind == 0 && !c.IsBuiltIn {
-		parts.distinct = w.findOne(q, distinct, first) // a card's payers are not the card
+	if distinct.Kind != 0 {
+		parts.distinct = w.findOne(q, distinct, -1)
+		return parts
 	}
-	if distinct.Kind == 0 {
-		parts.standIn = w.findStandIn(q, distinct.Role)
+	if parts.distinct, parts.standIn = w.parties[distinct.Role], w.findStandIn(q, distinct.Role); parts.distinct == first && !c.IsBuiltIn {
+		parts.distinct = w.findOne(q, distinct, first) // a card's payers are not the card
 	}
 	return parts
 }

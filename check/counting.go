@@ -82,13 +82,13 @@ func (w *workspace) warmCounters() {
 	d := &w.counting
 	for i := range d.counters {
 		for c, j := &d.counters[i], 0; j < len(c.uses) && c.store != nil; j++ {
-			c.store.WarmHeads(w.eventOf(c, &c.uses[j]), &d.lines)
+			c.store.WarmHeads(c.uses[j].key, w.record.event.Payment, &d.lines)
 		}
 	}
 	d.lines.Flush()
 	for i := range d.counters {
 		for c, j := &d.counters[i], 0; j < len(c.uses) && c.store != nil; j++ {
-			c.store.WarmLists(c.uses[j].key, &d.lines)
+			c.store.WarmLists(c.uses[j].key, w.record.event.Payment, &d.lines)
 		}
 	}
 	d.lines.Flush()

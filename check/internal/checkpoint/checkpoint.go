@@ -92,9 +92,16 @@ func bytesOf[T any](table []T) []byte {
 
 // Append appends a table to the data of a shard.
 func Append[T any](data []byte, table []T) []byte {
-	data = byteOrder.AppendUint32(byteOrder.AppendUint32(data, uint32(len(table))), uint32(cap(table)))
-	return append(data, bytesOf(table)...)
+	return AppendItems(AppendLength(data, len(table), cap(table)), table)
 }
+
+// AppendLength begins a table that lies in several parts.
+func AppendLength(data []byte, length, capacity int) []byte {
+	return byteOrder.AppendUint32(byteOrder.AppendUint32(data, uint32(length)), uint32(capacity))
+}
+
+// AppendItems appends such a part.
+func AppendItems[T any](data []byte, items []T) []byte { return append(data, bytesOf(items)...) }
 
 // Take removes a table from the start of data. It returns false if that is too short.
 func Take[T any](data *[]byte, into *[]T) bool {

@@ -69,8 +69,7 @@ func (s *Store) Write(w io.Writer, note any, pause func(func(countlog.Positions)
 }
 
 func (sh *shard) append(data []byte) []byte {
-	data = checkpoint.Append(data, []int64{sh.recent.floor, sh.recent.evictedUntil})
-	data = checkpoint.Append(checkpoint.Append(data, sh.recent.entries), []uint16{sh.currency})
+	data = checkpoint.Append(sh.recent.append(data), []uint16{sh.currency})
 	data = sh.sightings.Append(sh.totals.Append(sh.links.Append(sh.habits.Append(sh.tiles.Append(data)))))
 	for _, b := range sh.lost {
 		data = checkpoint.Append(checkpoint.Append(data, []int64{b.until}), b.cells)
@@ -103,7 +102,7 @@ func (s *Store) readShard(sh *shard, data []byte, positions countlog.Positions, 
 	var later []countlog.Position
 	var times []int64
 	ok := version < checkpoint.Version || checkpoint.Take(&data, &later)
-	if !ok || !checkpoint.Take(&data, &times) || len(times) != 2 || !checkpoint.Take(&data, &sh.recent.entries) {
+	if !ok || !sh.recent.read(&data) {
 		return false
 	}
 	if sh.positions = positions; len(later) > 0 {
@@ -112,12 +111,10 @@ func (s *Store) readShard(sh *shard, data []byte, positions countlog.Positions, 
 			sh.positions[p.Run] = p.Offset
 		}
 	}
-	sh.recent.floor = max(times[0], times[1])
-	if entries := len(sh.recent.entries); version < checkpoint.Version {
-		sh.recent.fit(math.MinInt64, entries)
+	if version < checkpoint.Version {
 		ok = s.readUnpackedTiles(sh, &data)
 	} else {
-		ok = (entries == 0 || entries >= probes) && sh.readTiles(&data) && sh.habits.Read(&data) && sh.links.Read(&data)
+		ok = sh.readTiles(&data) && sh.habits.Read(&data) && sh.links.Read(&data)
 	}
 	ok = ok && sh.totals.Read(&data) && sh.sightings.Read(&data)
 	for ok && len(data) > 0 {

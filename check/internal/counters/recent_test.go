@@ -5,25 +5,27 @@ import (
 	"testing"
 )
 
-// A fill counts a payment again unless the table has it, or admits that it may have forgotten it.
-func TestFullTableKnowsWhichPaymentsItMayHaveForgotten(t *testing.T) {
-	const capacity, payments = 1024, 4000
-	rng := rand.New(rand.NewPCG(1, 2))
-	var r recent
-	var added []entry
-	for seen := range int64(payments) {
-		added = append(added, entry{tag: rng.Uint64() | 1<<stateBits, seen: 1 + seen})
-		r.add(&added[seen], 0, capacity)
-	}
-	kept := 0
-	for _, e := range added {
-		if r.find(e.id()) != nil {
-			kept++
-		} else if !r.mayHaveForgotten(e.id(), e.seen, 0) {
-			t.Fatalf("payment %d is gone, but passes for a new one", e.seen)
+func TestRecentLacksOnlyEntriesUpToItsFloor(t *testing.T) {
+	for _, maxEntries := range []int{0, 100, 700, 5000} {
+		rng, r := rand.New(rand.NewPCG(1, uint64(maxEntries))), recent{memory: new(recentMemory)}
+		var all []entry
+		for now := range int64(4000) {
+			e := entry{tag: rng.Uint64(), seen: 1000 + now - rng.Int64N(10), amount: now}
+			r.add(&e, now-2000, maxEntries)
+			if all = append(all, e); now%1500 == 1499 {
+				data := r.append(nil)
+				if r = (recent{memory: r.memory}); !r.read(&data) || len(data) > 0 {
+					t.Fatal("the saved entries cannot be read")
+				}
+			}
 		}
-	}
-	if kept != capacity || r.mayHaveForgotten(rng.Uint64()>>stateBits, payments, 0) {
-		t.Errorf("%d of %d places are used, or the newest payment may be forgotten", kept, capacity)
+		for _, e := range all {
+			if found := r.find(e.id()); found != nil && *found != e || found == nil && e.seen > r.floor {
+				t.Fatalf("limit %d: got %v for %v, with the floor %d", maxEntries, found, e, r.floor)
+			}
+		}
+		if r.count > max(minEntries, maxEntries) || r.count < min(3000, maxEntries/2) {
+			t.Errorf("limit %d: got %d entries", maxEntries, r.count)
+		}
 	}
 }

@@ -129,7 +129,9 @@ type entry struct {
 
 const stateBits = 16
 
-func (e *Event) id() uint64 { return max(1, mix(e.Subject^mix(e.Payment))>>stateBits) }
+func entryID(subject, payment uint64) uint64 { return max(1, mix(subject^mix(payment))>>stateBits) }
+
+func (e *Event) id() uint64 { return entryID(e.Subject, e.Payment) }
 
 func (e *entry) id() uint64   { return e.tag >> stateBits }
 func (e *entry) state() State { return State(e.tag) }

@@ -9,7 +9,6 @@ import (
 	"github.com/risknet/risknet/check/countlog"
 	"github.com/risknet/risknet/check/internal/checkpoint"
 	"github.com/risknet/risknet/check/internal/lists"
-	"github.com/risknet/risknet/internal/sys/hugepages"
 	"github.com/risknet/risknet/rules"
 )
 
@@ -51,14 +50,14 @@ type shard struct {
 	sightings lists.Table[sighting]
 	totals    lists.Table[total]
 	habits    lists.Table[Habit]
-	_         [56]byte // up to a whole cache line
+	_         [32]byte // up to a whole cache line
 }
 
 // NewStore returns an empty store.
 func NewStore(shape rules.CounterShape) *Store {
 	s := &Store{guests: map[uint64]int64{}}
 	s.setShape(shape)
-	entries, heads := new(hugepages.Slab[entry]), new(lists.Memory)
+	entries, heads := new(recentMemory), new(lists.Memory)
 	for i := range s.shards {
 		sh := &s.shards[i]
 		sh.recent.memory, sh.tiles.Memory, sh.sightings.Memory, sh.totals.Memory, sh.habits.Memory = entries, heads, heads, heads, heads
@@ -109,7 +108,7 @@ func (s *Store) find(sh *shard, e *Event) (found entry, stored *entry) {
 	switch stored = sh.recent.find(id); {
 	case stored != nil && stored.isAbout(e):
 		return *stored, stored
-	case e.Earlier.State != 0 && (stored != nil || sh.recent.mayHaveForgotten(id, e.Earlier.Since, s.recentExpiry(e.Now))):
+	case e.Earlier.State != 0 && (stored != nil || sh.recent.mayHaveForgotten(e.Earlier.Since, s.recentExpiry(e.Now))):
 		return e.assumed(), stored
 	case s.isConverted && e.Now <= sh.recent.floor && s.shape.Only.IsSetback() && sh.tilesOf(e.Subject).has(e):
 		return entry{}.after(e, s.shape.Only), stored // the old files have this record
@@ -269,7 +268,9 @@ func (s *Store) prune(sh *shard, now int64) {
 func (s *Store) Sweep(now int64) {
 	s.eachShard(func(sh *shard) {
 		s.prune(sh, now)
-		sh.recent.fit(s.recentExpiry(now), int(s.maxEntries.Load()))
+		if sh.recent.count > 0 {
+			sh.recent.fit(s.recentExpiry(now), int(s.maxEntries.Load()))
+		}
 	})
 }
 

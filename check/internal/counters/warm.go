@@ -38,24 +38,20 @@ func (s *Store) WarmShard(subject uint64, lines *prefetch.List) {
 }
 
 // WarmHeads is the second step.
-func (s *Store) WarmHeads(e *Event, lines *prefetch.List) {
-	sh := s.lock(e.Subject)
-	if places := sh.recent.placesOf(e.id()); places != nil {
-		if sh.recent.evictedUntil == 0 { // only a full table has long runs
-			places = places[:probes*3/8]
-		}
-		prefetch.AddSlice(lines, places)
-	}
+func (s *Store) WarmHeads(subject, payment uint64, lines *prefetch.List) {
+	sh := s.lock(subject)
+	sh.recent.warmSlot(entryID(subject, payment), lines)
 	main, _ := s.mainTable(sh)
-	if main.WarmHead(e.Subject, lines); s.shape.HasDistinct {
-		sh.sightings.WarmHead(e.Subject, lines)
+	if main.WarmHead(subject, lines); s.shape.HasDistinct {
+		sh.sightings.WarmHead(subject, lines)
 	}
 	sh.mu.Unlock()
 }
 
 // WarmLists is the last step.
-func (s *Store) WarmLists(subject uint64, lines *prefetch.List) {
+func (s *Store) WarmLists(subject, payment uint64, lines *prefetch.List) {
 	sh := s.lock(subject)
+	sh.recent.warmEntry(entryID(subject, payment), lines)
 	main, _ := s.mainTable(sh)
 	if main.WarmList(subject, lines); s.shape.HasDistinct {
 		sh.sightings.WarmList(subject, lines)
