@@ -38,6 +38,9 @@ type usedCounter struct {
 	decision rules.Decision // of its condition
 }
 
+// isLarge reports whether prefetching the counter's tables pays. Few payers have signs.
+func (c *usedCounter) isLarge() bool { return c.store != nil && c.Only != rules.Suspicious }
+
 // useCounters finds the subjects of the wanted counters, and of all others that the record can change. So a counter
 // misses no record while the rules change, and also gets the payments of guests.
 func (w *workspace) useCounters(q *Query, wanted []*rules.Counter) {
@@ -48,7 +51,7 @@ func (w *workspace) useCounters(q *Query, wanted []*rules.Counter) {
 	}
 	d.counters = d.counters[:len(*d.version)]
 	d.findOlderEpochs(q)
-	rest := wanted
+	rest, isOpen := wanted, !w.record.event.State.Has(counters.Qualifies) // a check has no verdict yet
 	for i, counter := range *d.version {
 		c, first := &d.counters[i], len(d.uses)
 		c.Counter, c.wanted, c.store, c.rows = counter, nil, counter.Store(), nil
@@ -61,7 +64,7 @@ func (w *workspace) useCounters(q *Query, wanted []*rules.Counter) {
 		if c.wanted != nil && q.isRowWithoutID() {
 			c.rows = q.File.counter(c.wanted)
 		}
-		if c.wanted != nil || c.store != nil && w.record.kinds.has(c.Only) {
+		if c.wanted != nil || c.store != nil && w.record.kinds.has(c.Only) && (isOpen || w.record.canChange(c.Counter.Counter)) {
 			w.addUses(q, c)
 		}
 		c.uses = d.uses[first:]
@@ -81,13 +84,13 @@ func (w *workspace) useCounters(q *Query, wanted []*rules.Counter) {
 func (w *workspace) warmCounters() {
 	d := &w.counting
 	for i := range d.counters {
-		for c, j := &d.counters[i], 0; j < len(c.uses) && c.store != nil; j++ {
+		for c, j := &d.counters[i], 0; j < len(c.uses) && c.isLarge(); j++ {
 			c.store.WarmHeads(c.uses[j].key, w.record.event.Payment, &d.lines)
 		}
 	}
 	d.lines.Flush()
 	for i := range d.counters {
-		for c, j := &d.counters[i], 0; j < len(c.uses) && c.store != nil; j++ {
+		for c, j := &d.counters[i], 0; j < len(c.uses) && c.isLarge(); j++ {
 			c.store.WarmLists(c.uses[j].key, w.record.event.Payment, &d.lines)
 		}
 	}
@@ -98,7 +101,7 @@ func (w *workspace) warmCounters() {
 func (w *workspace) eventOf(c *usedCounter, use *counterUse) *counters.Event {
 	r, e := &w.record, &w.counting.subjectEvent
 	*e = r.event
-	e.Subject, e.Party, e.StandIn = use.key, use.party, use.standIn
+	e.Subject, e.Party, e.StandIn, e.ReadsOnlyDistinct = use.key, use.party, use.standIn, c.IsBuiltIn && c.HasDistinct
 	if r.wasCounted != 0 && use.subjects&^r.wasCounted != 0 { // the earlier check lacked this identifier
 		e.Earlier.State, e.State = 0, e.State&^counters.IsSettled
 	}
@@ -138,6 +141,8 @@ func (w *workspace) countPayment(q *Query) {
 		if e.State |= verdictOf(&r.attempt) | stateAfter(advice); hasMoved {
 			e.State |= counters.Moves
 		}
+		r.attempt.Subjects = w.hashSubjects(q)
+		r.isRepeat = r.attempt.Subjects != 0 && r.attempt.Subjects == w.earlier.Subjects && !hasMoved && earlierOf(&r.attempt) == e.Earlier
 	default:
 		e.State |= counters.Qualifies
 	}
@@ -146,6 +151,14 @@ func (w *workspace) countPayment(q *Query) {
 	} else {
 		w.commit(q)
 	}
+}
+
+// hashSubjects returns the value for [attempts.Attempt.Subjects].
+func (w *workspace) hashSubjects(q *Query) (hash uint64) {
+	for i := 0; i < len(q.Subjects) && !w.isReplay && !q.IsPast && !payment.Stops(w.verdict.Advice); i++ {
+		hash = counters.Key(hash+uint64(q.Subjects[i].Role), w.countedHash(q, i))
+	}
+	return hash
 }
 
 // stateAfter returns what lasts of a check that meets a counter's condition.
@@ -213,7 +226,7 @@ func (w *workspace) applyRecord(q *Query) {
 		if r.kinds == ofPayments && c.rows == nil && (r.event.State.Has(counters.IsRow) || r.event.At >= w.checker.config.Dynamics.completeSince) {
 			c.store.NotePayment(r.salt, r.event.At)
 		}
-		if len(c.uses) == 0 {
+		if len(c.uses) == 0 || !r.canChange(c.Counter.Counter) {
 			continue
 		}
 		if qualifies := w.qualifies(q, c); qualifies || c.Condition != nil && isNews(&r.event) {
@@ -258,11 +271,9 @@ func hasFacts(q *Query, names []string) bool {
 
 // qualifies reports whether the payment meets a counter's condition. If that fails, it counts, so no limit opens.
 func (w *workspace) qualifies(q *Query, c *usedCounter) bool {
-	switch e := &w.record.event; {
+	switch {
 	case c.Only == rules.Usual:
-		return e.Amount > 0
-	case c.Only == rules.Suspicious:
-		return (e.State | e.Earlier.State).Has(counters.Sign)
+		return w.record.event.Amount > 0
 	case c.Condition == nil:
 		return true
 	}

@@ -20,6 +20,7 @@ type record struct {
 	salt       uint64         // see institutionSalt
 	wasCounted uint32         // the subjects with which Query.FindEarlier has found the payment
 	isAllowed  bool           // it is a payment that got allow
+	isRepeat   bool           // it has passed like the payment's last check, with the same subjects and amount
 
 	order   uint64 // 0 unless attempt goes into the table of payments
 	attempt attempts.Attempt
@@ -31,6 +32,17 @@ type kinds uint16
 const ofPayments kinds = 1<<rules.Declined - 1
 
 func (k kinds) has(only rules.Only) bool { return k>>only&1 != 0 }
+
+// canChange reports whether the record matters to a counter.
+func (r *record) canChange(c *rules.Counter) bool {
+	switch {
+	case c.Only == rules.Suspicious && !(r.event.State | r.event.Earlier.State).Has(counters.Sign):
+		return false
+	case r.isRepeat: // it may meet a condition for the first time, or follow a decline that its node did not know of
+		return c.Condition != nil && r.kinds.has(c.Only) || c.Only == rules.Paid
+	}
+	return r.kinds.has(c.Only)
+}
 
 // maxRecordedText is more than any word that a rule can name.
 const maxRecordedText = risk.MaxNameBytes
@@ -102,7 +114,7 @@ func (c *coder) flags(flags ...*bool) {
 func (r *record) code(c *coder, p *risk.Payment) {
 	e, hasAttempt := &r.event, r.order != 0
 	number(c, &r.kinds)
-	c.flags(&r.isAllowed, &hasAttempt, &p.IsRefund)
+	c.flags(&r.isAllowed, &hasAttempt, &p.IsRefund, &r.isRepeat)
 	c.hash(&e.Payment)
 	c.offset(&e.Seen, e.Now)
 	c.offset(&e.At, e.Now)

@@ -32,7 +32,7 @@ type Check struct {
 	IsLater bool
 }
 
-// Attempt is one payment of an order. It fills a cache line, and is saved as it lies in memory. Its zero value is none.
+// Attempt is one payment of an order. It is saved as it lies in memory. Its zero value is none.
 type Attempt struct {
 	Hash    uint64
 	Amounts [2]int64 // of the first check, and of an in that followed; equal until there is another
@@ -40,6 +40,8 @@ type Attempt struct {
 	Stamp   uint64 // the time of the first check, above the Flags
 	Age     uint32 // milliseconds from then to the last change
 	Second  uint32 // in which it counts, since 1970
+	// Subjects is a hash of those of the newest check, if that has passed. Only the node that has answered it has this.
+	Subjects uint64
 }
 
 // Flags say what has happened to an attempt.

@@ -101,6 +101,8 @@ type Event struct {
 
 	State    State
 	Currency uint16
+
+	ReadsOnlyDistinct bool
 	// Party is the hash of the identifier for distinct, or 0. With Names, StandIn is the one that it may replace.
 	Party, StandIn uint64
 }

@@ -147,6 +147,7 @@ func (s *Store) Read(e *Event, into *Values) {
 		own = &found
 	}
 	switch {
+	case e.ReadsOnlyDistinct:
 	case e.State.Has(IsOnlySighting):
 		sh.tilesOf(e.Subject).read(e, start, latest, nil, &into.Reading)
 	case s.shape.Only == rules.Usual:
