@@ -5,6 +5,7 @@ import (
 	"io"
 
 	"github.com/risknet/risknet/check/countlog"
+	"github.com/risknet/risknet/risk/payment"
 )
 
 // A payment reaches a node's counters in three ways: its own record, a sibling's record, or a checkpoint.
@@ -110,7 +111,7 @@ func (c *Checker) LoadPayments(checkpoint io.Reader) (saved countlog.Positions, 
 			saved = nil
 		}
 	}
-	d.log.Replay(d.log.Starts(now-firstDay).Advance(saved), func(countlog.Position) {}, func(at countlog.Position, frame countlog.Frame) bool {
+	d.log.Replay(d.log.Starts(now-payment.PhaseWindowMillis).Advance(saved), func(countlog.Position) {}, func(at countlog.Position, frame countlog.Frame) bool {
 		if w.decodeRecord(q, at, frame, now) {
 			w.putAttempt()
 		}

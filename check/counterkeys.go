@@ -45,6 +45,8 @@ func (d *counting) findOlderEpochs(q *Query) {
 // hashIn returns the hash of a subject under a token key. It returns 0 if there is none, or if i is negative.
 func (w *workspace) hashIn(q *Query, i int, epoch risk.Epoch) uint64 {
 	switch {
+	case i >= firstFact:
+		return w.counting.factHashes[i-firstFact]
 	case i < 0 || w.countedHash(q, i) == 0:
 		return 0
 	case epoch == newestEpoch:
@@ -92,13 +94,57 @@ func (w *workspace) findStandIn(q *Query, role risk.Role) int {
 	return found
 }
 
-// addUses adds the subjects of a counter to w.counting.uses.
+// An own fact takes the place of a subject under one of these indexes, which have no bit in counterUse.subjects.
+const (
+	firstFact = 32 + iota
+	secondFact
+	distinctFact
+
+	factParts = distinctFact - firstFact + 1
+)
+
+// findFact returns index if the check has a value of an own fact that is a subject, and otherwise -1.
+func (w *workspace) findFact(q *Query, declaration *rules.Declaration, index int) int {
+	d := &w.counting
+	i := slices.IndexFunc(q.OwnFacts, func(f risk.Fact) bool { return f.Name == declaration.Name })
+	if i < 0 || w.record.salt != 0 || slices.Contains(q.ClampedFacts, declaration.Name) {
+		return -1
+	}
+	if d.value = declaration.AppendSubject(d.value[:0], q.OwnFacts[i].Value); len(d.value) == 0 {
+		return -1
+	}
+	d.factHashes[index-firstFact] = counters.Key(hashID(d.value), 0)
+	return index
+}
+
+// addUses adds the subjects of a counter to w.counting.uses. A role counts under each identifier of its party, also as
+// the second of a pair.
 func (w *workspace) addUses(q *Query, c *usedCounter) {
-	second := -1
-	if c.With != (rules.Selector{}) {
-		if second = w.findOne(q, c.With, -1); second < 0 {
-			return
+	switch with := c.With; {
+	case with == rules.Selector{}:
+		w.addUsesWith(q, c, -1)
+	case with.Fact != nil:
+		if second := w.findFact(q, c.definition().With.Fact, secondFact); second >= 0 {
+			w.addUsesWith(q, c, second)
 		}
+	default:
+		best := w.findOne(q, with, -1)
+		for i := range q.Subjects {
+			s := &q.Subjects[i]
+			if i == best || with.Kind == 0 && s.Role == with.Role && payment.StandingOf(s.Role, s.Kind) == payment.Identifying {
+				w.addUsesWith(q, c, i)
+			}
+		}
+	}
+}
+
+// addUsesWith adds the subjects with one second part, or with none for -1.
+func (w *workspace) addUsesWith(q *Query, c *usedCounter, second int) {
+	if c.By.Fact != nil {
+		if first := w.findFact(q, c.definition().By.Fact, firstFact); first >= 0 {
+			w.addUse(q, c, counterUse{isRead: true, isWritten: true}, w.partsOf(q, c, first, second), shareAll)
+		}
+		return
 	}
 	read := rules.Selector{Role: cmp.Or(c.ReadFor, c.By.Role), Kind: c.By.Kind}
 	for i := range q.Subjects {
@@ -134,6 +180,10 @@ func (w *workspace) partsOf(q *Query, c *usedCounter, first, second int) usePart
 			distinct.Role = risk.RolePayee
 		}
 	}
+	if distinct.Fact != nil {
+		parts.distinct = w.findFact(q, c.definition().Distinct.Fact, distinctFact)
+		return parts
+	}
 	if distinct.Kind != 0 {
 		parts.distinct = w.findOne(q, distinct, -1)
 		return parts
@@ -144,22 +194,30 @@ func (w *workspace) partsOf(q *Query, c *usedCounter, first, second int) usePart
 	return parts
 }
 
+// factSubject stands for an own fact.
+var factSubject Subject
+
 // addUse adds an identifier under each token key. A payment counts under the newest, and a rule reads their sum.
 // Distinct identifiers cannot be added up, so they are noted under all keys, and a rule reads the maximum.
 func (w *workspace) addUse(q *Query, c *usedCounter, use counterUse, parts useParts, share roleShare) {
-	d, s, salt := &w.counting, &q.Subjects[parts.first], w.record.salt
+	d, s, salt, epochs := &w.counting, &factSubject, w.record.salt, w.counting.epochs
+	if parts.first != firstFact {
+		s = &q.Subjects[parts.first]
+	} else if parts.second < 0 || parts.second == secondFact { // no token key changes it
+		epochs = nil
+	}
 	if use.subjects = 1 << parts.first; parts.second >= 0 {
 		use.subjects |= 1 << parts.second
 	}
 	use.isNamed = parts.distinct >= 0 && parts.distinct != parts.standIn
 	// A payee has many checks at once, so a built-in fact makes them take turns only for a daily limit.
 	if !c.IsBuiltIn || c.Only == rules.Paid || !c.Only.IsAboutHabit() && s.Role != risk.RolePayee && s.Kind != risk.KindIP {
-		use.turn = w.countedHash(q, parts.first) ^ salt
+		use.turn = w.hashIn(q, parts.first, newestEpoch) ^ salt
 	}
-	for i := -1; i < len(d.epochs); i++ {
+	for i := -1; i < len(epochs); i++ {
 		epoch := newestEpoch
 		if i >= 0 {
-			epoch, use.isOlder, use.isWritten = d.epochs[i], true, use.isWritten && c.HasDistinct
+			epoch, use.isOlder, use.isWritten = epochs[i], true, use.isWritten && c.HasDistinct
 		}
 		first, second := w.hashIn(q, parts.first, epoch), w.hashIn(q, parts.second, epoch)
 		if first == 0 || first == second || second == 0 && parts.second >= 0 { // a stolen card must not be familiar with itself
@@ -174,7 +232,7 @@ func (w *workspace) addUse(q *Query, c *usedCounter, use counterUse, parts usePa
 		switch {
 		case c.IsBuiltIn:
 			use.key = builtInKey(c.Counter.Counter, w.view.counterHash(s, first)^salt, share)
-		case c.By.Role == 0: // paying and receiving are counted apart
+		case c.By.Role == 0 && c.By.Fact == nil: // paying and receiving are counted apart
 			use.key = counters.Key(directedHash(s, first)^salt, second)
 		default:
 			use.key = counters.Key(first^salt, second)

@@ -1,6 +1,7 @@
 package check
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/risknet/risknet/check/internal/attempts"
@@ -27,6 +28,7 @@ type counting struct {
 	coder        coder
 	texts        mask.Cache
 	value        []byte
+	factHashes   [factParts]uint64 // of the counter whose uses are being added
 }
 
 type usedCounter struct {
@@ -64,7 +66,7 @@ func (w *workspace) useCounters(q *Query, wanted []*rules.Counter) {
 		if c.wanted != nil && q.isRowWithoutID() {
 			c.rows = q.File.counter(c.wanted)
 		}
-		if c.wanted != nil || c.store != nil && w.record.kinds.has(c.Only) && (isOpen || w.record.canChange(c.Counter.Counter)) {
+		if c.wanted != nil || c.store != nil && (w.record.kinds.has(c.Only) && (isOpen || w.record.canChange(c.Counter.Counter)) || w.extendsHistory(c)) {
 			w.addUses(q, c)
 		}
 		c.uses = d.uses[first:]
@@ -79,6 +81,15 @@ func (w *workspace) useCounters(q *Query, wanted []*rules.Counter) {
 		w.useCounters(q, wanted)
 	}
 }
+
+// extendsHistory reports whether the record is of a payment from before the history of a counter of setbacks.
+func (w *workspace) extendsHistory(c *usedCounter) bool {
+	r := &w.record
+	return c.Only.IsSetback() && r.kinds == ofPayments && r.event.At < c.store.Since(r.salt)
+}
+
+// definition returns the counter as the newest set declares it.
+func (c *usedCounter) definition() *rules.Counter { return cmp.Or(c.wanted, c.Declared()) }
 
 // warmCounters follows useCounters, once the payment is identified.
 func (w *workspace) warmCounters() {
@@ -117,7 +128,10 @@ func (w *workspace) eventOf(c *usedCounter, use *counterUse) *counters.Event {
 	if r.kinds != 0 && c.Only.IsSetback() != (r.kinds > ofPayments) { // a refund is no payment, and a payment no setback
 		e.Payment, e.Earlier.State = ^e.Payment, 0
 	}
-	if c.Only == rules.Suspicious || c.Only == rules.Declined || c.Only == rules.Fraudulent {
+	if r.kinds == 0 && (c.Only.IsSetback() || c.Condition != nil && w.earlier.Stamp == 0) { // see identifyPayment
+		e.Earlier.State = 0
+	}
+	if c.IsBuiltIn && (c.Only == rules.Suspicious || c.Only == rules.Declined || c.Only == rules.Fraudulent) {
 		e.Amount, e.Earlier.Amount, e.Currency = 0, 0, 0
 	}
 	return e
@@ -131,12 +145,14 @@ func (w *workspace) countPayment(q *Query) {
 	case r.kinds == 0 || w.isLookUp:
 		return
 	case r.kinds == ofPayments:
-		advice := w.verdict.Advice
-		r.attempt, r.order, r.isAllowed = w.earlier, w.attempt.Order, advice == risk.Allow
-		hasMoved := r.attempt.AddCheck(&w.attempt, attempts.Verdict{
-			At: e.At, Passes: !payment.Stops(advice), IsRefused: advice == risk.Deny || w.isAboveLimit(q.Payment.Amount),
-			IsAmountUnusual: w.hasUnusualAmount(),
-		})
+		advice, verdict := risk.Allow, attempts.Verdict{At: e.At, Passes: true}
+		if !q.History.IsSet {
+			advice, verdict.IsAmountUnusual = w.verdict.Advice, w.hasUnusualAmount()
+			verdict.Passes, verdict.IsRefused = !payment.Stops(advice), advice == risk.Deny || w.isAboveLimit(q.Payment.Amount)
+		}
+		r.attempt, r.order, r.isAllowed = w.earlier, w.attempt.Order, w.verdict.Advice == risk.Allow
+		hasMoved := r.attempt.AddCheck(&w.attempt, verdict)
+		w.endHistory(q)
 		e.Seen, e.Amount = r.attempt.ChangedAt(), r.attempt.Amount()
 		if e.State |= verdictOf(&r.attempt) | stateAfter(advice); hasMoved {
 			e.State |= counters.Moves
@@ -146,6 +162,12 @@ func (w *workspace) countPayment(q *Query) {
 	default:
 		e.State |= counters.Qualifies
 	}
+	w.keepRecord(q)
+	w.countDeclinedRow(q)
+}
+
+// keepRecord commits a check's record. That of a row without an id only reaches the counters of its file.
+func (w *workspace) keepRecord(q *Query) {
 	if q.isRowWithoutID() {
 		w.applyRecord(q)
 	} else {
@@ -178,7 +200,7 @@ func stateIf(isSet bool, state counters.State) counters.State {
 
 // verdictOf returns the present state of an attempt.
 func verdictOf(a *attempts.Attempt) counters.State {
-	return stateIf(a.Has(attempts.Refused), counters.Released) | stateIf(a.Has(attempts.Approved), counters.Approved) |
+	return stateIf(a.Has(attempts.Reversed), counters.Released|counters.IsFinding) | stateIf(a.Has(attempts.Refused), counters.Released) | stateIf(a.Has(attempts.Approved), counters.Approved) |
 		stateIf(a.Has(attempts.Usual), counters.Usual) | stateIf(a.Has(attempts.Sign), counters.Sign)
 }
 
@@ -220,18 +242,29 @@ func (w *workspace) applyRecord(q *Query) {
 	for i := range w.counting.counters {
 		c := &w.counting.counters[i]
 		lacksFacts := len(c.OwnFacts) > 0 && (r.salt != 0 || w.isReplay && !hasFacts(q, c.OwnFacts))
-		if c.store == nil || !r.kinds.has(c.Only) || lacksFacts || q.isRowWithoutID() && c.rows == nil {
+		if c.store == nil || lacksFacts || q.isRowWithoutID() && c.rows == nil || r.kinds.has(c.Only) && w.isCovered(c) {
 			continue
 		}
-		if r.kinds == ofPayments && c.rows == nil && (r.event.State.Has(counters.IsRow) || r.event.At >= w.checker.config.Dynamics.completeSince) {
-			c.store.NotePayment(r.salt, r.event.At)
-		}
+		w.noteHistory(c)
 		if len(c.uses) == 0 || !r.canChange(c.Counter.Counter) {
 			continue
 		}
-		if qualifies := w.qualifies(q, c); qualifies || c.Condition != nil && isNews(&r.event) {
-			w.applyToSubjects(q, c, qualifies)
+		if fit := w.fitOf(q, c); fit.qualifies || fit.refutes || c.Condition != nil && isNews(&r.event) {
+			w.applyToSubjects(q, c, fit)
 		}
+	}
+}
+
+// noteHistory extends the history of a counter to a payment. That of a declared one begins with the first payment that had
+// its identifiers.
+func (w *workspace) noteHistory(c *usedCounter) {
+	r := &w.record
+	if r.kinds != ofPayments || c.rows != nil || !r.event.State.Has(counters.IsRow) && r.event.At < w.checker.config.Dynamics.completeSince {
+		return
+	}
+	isWhole := func(use counterUse) bool { return use.party != 0 || !c.HasDistinct }
+	if c.IsBuiltIn && !c.Only.IsSetback() || slices.ContainsFunc(c.uses, isWhole) {
+		c.store.NotePayment(r.salt, r.event.At)
 	}
 }
 
@@ -241,17 +274,17 @@ func isNews(e *counters.Event) bool {
 	return isChanged && e.Earlier.State != 0
 }
 
-func (w *workspace) applyToSubjects(q *Query, c *usedCounter, qualifies bool) {
+func (w *workspace) applyToSubjects(q *Query, c *usedCounter, fit conditionFit) {
 	for i := range c.uses {
 		use := &c.uses[i]
 		if use.isOlder && c.uses[i-1].isWritten && !c.uses[i-1].isOlder && c.rows == nil {
 			c.store.Link(c.uses[i-1].key, use.key, w.record.event.Now)
 		}
-		if !use.isWritten || w.record.event.State.Has(counters.IsFinding) && !use.isPayer {
+		if !use.isWritten || w.record.event.State.Has(counters.IsOutcome) && w.record.kinds != ofPayments && c.Only.IsAboutHabit() && !use.isPayer {
 			continue
 		}
 		e := w.eventOf(c, use)
-		if !qualifies {
+		if e.IsTentative, e.Refutes = fit.isTentative, fit.refutes; !fit.qualifies {
 			e.State, e.Earlier.State = e.State&^(counters.Qualifies|counters.Passed|counters.Stopped), 0
 		}
 		if c.rows != nil {
@@ -269,20 +302,26 @@ func hasFacts(q *Query, names []string) bool {
 	})
 }
 
-// qualifies reports whether the payment meets a counter's condition. If that fails, it counts, so no limit opens.
-func (w *workspace) qualifies(q *Query, c *usedCounter) bool {
-	switch {
-	case c.Only == rules.Usual:
-		return w.record.event.Amount > 0
-	case c.Condition == nil:
-		return true
+// conditionFit says whether a check meets a counter's condition; see [counters.Event.IsTentative].
+type conditionFit struct{ qualifies, isTentative, refutes bool }
+
+// fitOf tests a counter's condition. If that fails, the payment counts, so no limit opens.
+func (w *workspace) fitOf(q *Query, c *usedCounter) (fit conditionFit) {
+	e := &w.record.event
+	if c.Condition == nil {
+		return conditionFit{qualifies: c.Only != rules.Usual || e.Amount > 0}
 	}
-	own := w.facts.Own
+	own, definition := w.facts.Own, c.definition()
 	if len(c.OwnFacts) > 0 {
-		w.readFactsFor(q, c.Condition)
+		w.readFactsFor(q, definition.Condition)
 	}
-	c.Condition.Decide(&w.facts, &c.decision)
+	definition.Condition.Decide(&w.facts, &c.decision)
+	fit.qualifies = len(c.decision.Fired)+len(c.decision.Failed) > 0
+	if isIn := w.facts.Payment.Phase != risk.PhasePre; !c.Only.IsSetback() {
+		fit.isTentative = fit.qualifies && !isIn && definition.LacksField(&w.facts)
+		fit.refutes = !fit.qualifies && isIn && e.Earlier.State != 0 && !e.State.Has(counters.IsOutcome)
+	}
 	w.facts.Own = own
 	clear(c.decision.Unknown) // release the strings of the caller's query
-	return len(c.decision.Fired)+len(c.decision.Failed) > 0
+	return fit
 }

@@ -160,7 +160,7 @@ func (m *model) repeated(q *Query) *modelPayment {
 		switch {
 		case q.Payment.TransactionID == "" || differs(p.account, accountAt) || differs(p.merchant, merchantAt):
 		case p.isApproved:
-			if p.hasPre && p.hasIn && q.Payment.Phase == risk.PhaseIn && q.Payment.Amount == p.secondAmount() {
+			if p.hasPre && q.Payment.Phase == risk.PhaseIn && q.Payment.Amount == p.secondAmount() {
 				notified = cmp.Or(notified, p)
 			}
 		case slices.Contains(p.amounts, q.Payment.Amount):

@@ -22,6 +22,10 @@ type record struct {
 	isAllowed  bool           // it is a payment that got allow
 	isRepeat   bool           // it has passed like the payment's last check, with the same subjects and amount
 
+	keptFrom   int64 // see History
+	isUnstored bool
+	isCovered  bool // a counter of this node has skipped it; not in the log
+
 	order   uint64 // 0 unless attempt goes into the table of payments
 	attempt attempts.Attempt
 }
@@ -114,7 +118,10 @@ func (c *coder) flags(flags ...*bool) {
 func (r *record) code(c *coder, p *risk.Payment) {
 	e, hasAttempt := &r.event, r.order != 0
 	number(c, &r.kinds)
-	c.flags(&r.isAllowed, &hasAttempt, &p.IsRefund, &r.isRepeat)
+	hasKeptFrom := r.keptFrom != 0
+	if c.flags(&r.isAllowed, &hasAttempt, &p.IsRefund, &r.isRepeat, &r.isUnstored, &hasKeptFrom); hasKeptFrom {
+		c.offset(&r.keptFrom, e.Now)
+	}
 	c.hash(&e.Payment)
 	c.offset(&e.Seen, e.Now)
 	c.offset(&e.At, e.Now)
@@ -165,19 +172,26 @@ func (w *workspace) encodeRecord(q *Query) []byte {
 		w.encodeSubject(q, i)
 	}
 	if w.isReplay { // a stored decision has the facts as they were read
-		for i := range q.OwnFacts {
-			c.text(&q.OwnFacts[i].Name)
-			c.text(&q.OwnFacts[i].Value)
+		for _, fact := range q.OwnFacts {
+			c.fact(fact, slices.Contains(q.ClampedFacts, fact.Name))
 		}
 	} else if facts := q.ReadOwnFacts(); facts != nil {
 		for i, declaration := range facts.Declared() {
 			w.counting.value = facts.AppendValue(w.counting.value[:0], i)
 			value := unsafe.String(unsafe.SliceData(w.counting.value), len(w.counting.value))
-			c.text(&declaration.Name)
-			c.text(&value)
+			c.fact(risk.Fact{Name: declaration.Name, Value: value}, facts.OutOfRange>>i&1 == 1)
 		}
 	}
 	return c.data
+}
+
+// fact writes an own fact. A clamped one follows an entry without a name, which names it.
+func (c *coder) fact(f risk.Fact, isClamped bool) {
+	if isClamped {
+		c.fact(risk.Fact{Value: f.Name}, false)
+	}
+	c.text(&f.Name)
+	c.text(&f.Value)
 }
 
 // encodeSubject writes half of each token, newest first. An epoch of 0 ends them.
@@ -214,10 +228,14 @@ func (w *workspace) decodeRecord(q *Query, at countlog.Position, frame countlog.
 	for i := range q.Subjects {
 		w.hashes[i] = decodeSubject(c, &q.Subjects[i])
 	}
-	for q.OwnFacts = q.OwnFacts[:0]; len(c.data) > 0 && !c.hasFailed; {
-		q.OwnFacts = append(q.OwnFacts, risk.Fact{})
-		c.text(&q.OwnFacts[len(q.OwnFacts)-1].Name)
-		c.text(&q.OwnFacts[len(q.OwnFacts)-1].Value)
+	for q.OwnFacts, q.ClampedFacts = q.OwnFacts[:0], q.ClampedFacts[:0]; len(c.data) > 0 && !c.hasFailed; {
+		var f risk.Fact
+		c.text(&f.Name)
+		if c.text(&f.Value); f.Name == "" {
+			q.ClampedFacts = append(q.ClampedFacts, f.Value)
+		} else {
+			q.OwnFacts = append(q.OwnFacts, f)
+		}
 	}
 	const maxClockLead = 30_000
 	e := &w.record.event

@@ -74,7 +74,7 @@ func (r *Refill) CompleteSince() int64 { return r.config.Dynamics.completeSince 
 
 // keepAttempt tells the node of a payment that it may have forgotten, so that its next check counts once.
 func (r *Refill) keepAttempt(order uint64, a *attempts.Attempt) {
-	if now := r.live.config.Now().UnixMilli(); now-a.FirstAt() < firstDay {
+	if now := r.live.config.Now().UnixMilli(); a.IsAliveAt(now) {
 		r.live.config.Dynamics.payments.Put(order, a, now)
 	}
 }

@@ -19,12 +19,17 @@ func (w *workspace) describePayment(q *Query) {
 	}
 	w.knownHashes, w.earlier = 0, attempts.Attempt{}
 	w.findParties(q)
-	w.attempt = attempts.Check{Amount: p.Amount, Now: w.now, IsIn: w.phase == risk.PhaseIn, IsLater: q.IsPast || q.IsLookUp}
+	w.attempt = attempts.Check{Amount: p.Amount, Now: w.now, At: w.now, IsIn: w.phase == risk.PhaseIn, IsLater: q.IsPast || q.IsLookUp}
+	if q.IsPast || q.Before.IsRow {
+		w.attempt.At = min(p.Time, w.now)
+	}
 	switch {
 	case p.IsRefund && w.phase == risk.PhasePost && p.Amount > 0:
 		w.record.kinds = 1 << rules.Refunded
 	case w.isAboutPayment(p): // a look-up of a counted payment must not see that payment either
 		w.record.kinds = ofPayments
+	case w.phase == risk.PhasePost && !p.IsRefund && p.TransactionID != "": // nor must a check before settlement
+		w.attempt.At, w.attempt.IsLater = 0, true
 	default:
 		return
 	}
@@ -40,8 +45,9 @@ func (w *workspace) describeAttempt(q *Query) {
 		letters = letters<<8 | uint64(currency[i])
 	}
 	idHash := hashID(p.TransactionID)
-	if idHash != 0 && w.record.kinds == ofPayments {
+	if idHash != 0 && w.record.kinds != 1<<rules.Refunded {
 		w.attempt.Order = max(1, attempts.MixHashes(idHash, letters^w.record.salt))
+		w.blankOrder = max(1, attempts.MixHashes(idHash, w.record.salt))
 		w.addParties(q, risk.RolePayer)
 		w.addParties(q, risk.RolePayee)
 		if payer := w.parties[risk.RolePayer]; payer >= 0 && q.Subjects[payer].Kind == risk.KindDevice {
@@ -60,7 +66,23 @@ func (w *workspace) describeAttempt(q *Query) {
 	if idHash == 0 {
 		return
 	}
+	if p.IsRefund && p.Time != 0 { // an order may have several equal ones
+		idHash = attempts.MixHashes(idHash, uint64(p.Time/1000))
+	}
 	w.attempt.Hash = max(1, attempts.MixHashes(attempts.MixHashes(idHash, payee), attempts.MixHashes(uint64(p.Amount), letters)))
+}
+
+// findAttempt sets w.earlier. An in may follow a pre that had no amount, and therefore no currency.
+func (w *workspace) findAttempt(find func(*attempts.Check) attempts.Attempt) {
+	hash := w.attempt.Hash
+	if w.earlier = find(&w.attempt); w.earlier.Stamp != 0 || !w.attempt.IsIn || w.attempt.Order == w.blankOrder {
+		return
+	}
+	fresh := w.attempt
+	w.attempt.Order, w.attempt.Hash = w.blankOrder, hash
+	if w.earlier = find(&w.attempt); w.earlier.Stamp == 0 || w.earlier.Amounts[0] != 0 {
+		w.attempt, w.earlier = fresh, attempts.Attempt{}
+	}
 }
 
 // addParties adds the identifiers of a role to w.attempt. Device and address can change during a payment.
@@ -81,8 +103,8 @@ func (w *workspace) addParties(q *Query, role risk.Role) {
 }
 
 // hashID returns the hash of a transaction id, or 0 if there is none.
-func hashID(id string) uint64 {
-	if id == "" {
+func hashID[T string | []byte](id T) uint64 {
+	if len(id) == 0 {
 		return 0
 	}
 	h := uint64(14695981039346656037) // FNV-1a
@@ -116,7 +138,7 @@ func (w *workspace) identifyPayment(q *Query) {
 	d, e := w.checker.config.Dynamics, &w.record.event
 	if w.attempt.Order != 0 {
 		w.attempt.IsLater = w.attempt.IsLater || d.refilled.isConverted(w.attempt, &w.counting.lines)
-		w.earlier = d.payments.Identify(&w.attempt, &w.counting.lines)
+		w.findAttempt(func(c *attempts.Check) attempts.Attempt { return d.payments.Identify(c, &w.counting.lines) })
 	}
 	if e.Payment = w.attempt.Hash; e.Payment == 0 {
 		e.Payment = d.uniquePayment(w.now)
@@ -124,6 +146,11 @@ func (w *workspace) identifyPayment(q *Query) {
 	if w.earlier.Stamp != 0 {
 		e.Earlier = earlierOf(&w.earlier)
 		e.State |= stateIf(w.earlier.IsSettledFor(&w.attempt), counters.IsSettled)
+		return
+	}
+	if p := &q.Payment; w.record.kinds == 0 && w.attempt.Order != 0 && 0 < p.Time && p.Time < w.now-firstDay {
+		// This check in phase post is too late for the table, so a counter leaves out the payment with its time and amount.
+		e.Earlier = counters.Earlier{State: stateAfter(risk.Allow) | counters.Usual, Since: p.Time, At: p.Time, Amount: p.Amount}
 		return
 	}
 	if q.IsPast && q.FindEarlier != nil && q.Payment.TransactionID != "" && w.record.kinds != 0 { // the table knows only a day

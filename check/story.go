@@ -75,6 +75,11 @@ func (c *Checker) countStoryPayment(q *Query, result string) {
 		c.CountReport(q, Report{Setback: rules.Decline, ID: id})
 	case "charged_back":
 		c.CountReport(q, Report{Setback: rules.Fraud, ID: id, At: q.Payment.Time})
+		c.CountReport(q, Report{Setback: rules.Chargeback, ID: id, At: q.Payment.Time})
+	case "fraud":
+		c.CountReport(q, Report{Setback: rules.Fraud, ID: id, At: q.Payment.Time})
+	case "reversed":
+		c.Correct(q, advice, Reversed)
 	case "refunded":
 		q.Payment.Phase, q.Payment.IsRefund = risk.PhasePost, true
 		c.Recount(q, &risk.Verdict{Advice: advice}, nil)

@@ -45,6 +45,10 @@ type Checker struct {
 	Client *Client
 	// Template holds the values that all questions have in common.
 	Template Question
+	// Rows says which rows are history, if Template.IsPast is set.
+	Rows RowsAre
+	// Load, if set, gets the numbers of such rows.
+	Load *Load
 	// Answer is called with each answer, one at a time. If it returns an error, the run ends.
 	Answer func(Answer) error
 	// Progress, if set, is called after each batch with the number of records answered so far.
@@ -82,11 +86,12 @@ const (
 // batch holds consecutive rows of the file, with their questions and answers.
 type batch struct {
 	rows        []Row
-	questions   []Question // one for each valid row
-	answers     []Answer   // one for each row; Response is nil until it arrives
-	answerIndex []int      // for each question, its index in answers
-	lacksPayee  []bool     // for each question, whether an expected payee is missing
-	fatalErr    error      // if set, ends the run after this batch
+	loaded      []loadedRow // one for each row
+	questions   []Question  // one for each valid row
+	answers     []Answer    // one for each row; Response is nil until it arrives
+	answerIndex []int       // for each question, its index in answers
+	lacksPayee  []bool      // for each question, whether an expected payee is missing
+	fatalErr    error       // if set, ends the run after this batch
 
 	keys    *Keyring // the keyring that made the tokens in request
 	request *apiv1.CheckBatchRequest
@@ -96,6 +101,7 @@ type batch struct {
 // checkRun is the state of one call of Checker.Run.
 type checkRun struct {
 	*Checker
+	Load               *Load // never nil
 	columns            []Column
 	sameFieldPairs     [][2]int // see columnsSharingField
 	hasPayeeColumn     bool
@@ -134,6 +140,7 @@ func (c *Checker) Run(ctx context.Context, rows *RowReader) (int, error) {
 		batchesInFileOrder: make(chan *batch, preparedBatches),
 		lastAnswerAt:       time.Now(),
 	}
+	run.Load = cmp.Or(c.Load, &Load{})
 	run.keys.Store(keys)
 	work := make(chan *batch, preparedBatches)
 	var group errgroup.Group
@@ -167,7 +174,7 @@ func (run *checkRun) readBatches(ctx context.Context, rows *RowReader, work chan
 		for len(b.rows) < batchRows && readErr == nil {
 			var row Row
 			if row, readErr = rows.Next(); readErr == nil {
-				b.rows = append(b.rows, row)
+				b.rows, b.loaded = append(b.rows, row), append(b.loaded, run.Load.readRow(rows.Columns, &row))
 			}
 		}
 		if len(b.rows) > 0 {
@@ -196,6 +203,7 @@ func (run *checkRun) prepare(b *batch) {
 	defer close(b.ready)
 	b.answers = make([]Answer, len(b.rows))
 	b.questions = make([]Question, 0, len(b.rows))
+	now := wallclock.Now()
 	for i := range b.rows {
 		row := &b.rows[i]
 		b.answers[i] = Answer{Line: row.Line, Error: row.Fault}
@@ -212,6 +220,9 @@ func (run *checkRun) prepare(b *batch) {
 		}
 		if p := q.Payment; err == nil && p.GetCurrency() == "" && (p.GetAmount() != 0 || p.GetAmountDecimal() != "") {
 			err = errNoCurrency
+		}
+		if err == nil {
+			err = run.markHistory(&q, &b.loaded[i], now)
 		}
 		if err != nil {
 			b.answers[i].Error = err.Error()
@@ -252,7 +263,7 @@ func (run *checkRun) makeQuestion(row *Row) (Question, error) {
 func columnsSharingField(columns []Column) (pairs [][2]int) {
 	for i, c := range columns {
 		first := slices.IndexFunc(columns, func(other Column) bool { return other.Field == c.Field })
-		if _, isSubject := listfile.SubjectFields[c.Field]; first < i && !isSubject && !listfile.IsTypeField(c.Field) {
+		if _, isSubject := listfile.SubjectFields[c.Field]; first < i && !isSubject && !listfile.IsTypeField(c.Field) && !isResultField(c.Field) {
 			pairs = append(pairs, [2]int{first, i})
 		}
 	}
@@ -322,7 +333,7 @@ func (run *checkRun) runStream(ctx context.Context, conn grpc.ClientConnInterfac
 	var restorer apiv1.AnswerRestorer
 	for b := range inFlight {
 		if err == nil {
-			err = run.receive(stream, &restorer, b)
+			err = run.receive(ctx, stream, &restorer, b)
 		}
 		if err != nil {
 			cancel() // stops the sender, which then closes inFlight
@@ -378,7 +389,7 @@ func (run *checkRun) sendOne(ctx context.Context, stream apiv1.Checks_CheckStrea
 }
 
 // receive reads the answers of one batch and passes them to Answer.
-func (run *checkRun) receive(stream apiv1.Checks_CheckStreamClient, restorer *apiv1.AnswerRestorer, b *batch) error {
+func (run *checkRun) receive(ctx context.Context, stream apiv1.Checks_CheckStreamClient, restorer *apiv1.AnswerRestorer, b *batch) error {
 	if len(b.questions) > 0 {
 		out, err := stream.Recv()
 		if err != nil {
@@ -409,6 +420,9 @@ func (run *checkRun) receive(stream apiv1.Checks_CheckStreamClient, restorer *ap
 				answer.Response = nil
 				answer.Error = errNoPayee.Error()
 			}
+		}
+		if err := run.reportResults(ctx, b); err != nil {
+			return err
 		}
 	}
 	for _, answer := range b.answers {

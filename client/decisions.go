@@ -307,12 +307,15 @@ func parsePaymentTime(text string) (from, to int64, err error) {
 	return s.first - tolerance, s.last + tolerance, nil
 }
 
-// PaymentResults lists the valid results: the two authorization results, then the later findings.
+// PaymentResults lists the valid results: the authorization results, then the later findings.
 var PaymentResults = paymentoutcome.Names()
 
 // ParsePaymentResult reads the result of a payment, and returns its name in the API.
 func ParsePaymentResult(text string) (string, error) {
 	result := listfile.ParsePaymentResult(text)
+	if listfile.IsReversal(text) {
+		result = paymentoutcome.Reversed.String()
+	}
 	if !slices.Contains(PaymentResults, result) {
 		return "", problem.Errorf("%q is not known; use one of %s", mask.Text(text), strings.Join(PaymentResults, ", "))
 	}

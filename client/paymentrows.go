@@ -10,8 +10,13 @@ import (
 	"github.com/risknet/risknet/risk/token"
 )
 
-func withTypeFields(o RowOptions) RowOptions {
-	types := RowOptions{}.WithFields(listfile.TypeFields)
+// WithResultFields returns a copy of the options for a file of payments that also reads what has happened to them.
+func WithResultFields(o RowOptions) RowOptions { return withMoreFields(o, resultFields) }
+
+func withTypeFields(o RowOptions) RowOptions { return withMoreFields(o, listfile.TypeFields) }
+
+func withMoreFields(o RowOptions, fields []listfile.Field) RowOptions {
+	types := RowOptions{}.WithFields(fields)
 	maps.Copy(types.Titles, o.Titles)
 	o.Fields = slices.Concat(o.Fields, types.Fields)
 	o.Titles = types.Titles
@@ -25,7 +30,7 @@ func (q *Question) setCells(columns []Column, row *Row) error {
 	placeholder := -1
 	for i, c := range columns {
 		switch text := row.Cells[i]; {
-		case text == "" || listfile.IsTypeField(c.Field):
+		case text == "" || listfile.IsTypeField(c.Field) || isResultField(c.Field):
 		case listfile.IsPayerPlaceholder(c.Field, text):
 			placeholder = i
 		default:

@@ -47,6 +47,7 @@ type Question struct {
 	Amounts  AmountUnit
 	subjects []questionSubject
 	facts    []risk.Fact
+	history  string // see apiv1.CheckRequest
 }
 
 // questionSubject is one subject of a question. If the identifier is invalid, invalidReason explains
@@ -244,6 +245,7 @@ func (q *Question) Request(k *Keyring, scratch []risk.TokenLookup) (*apiv1.Check
 		Explain:       q.Explain,
 		NoSubjects:    q.NoSubjects,
 		Past:          q.IsPast,
+		History:       q.history,
 		LookUp:        q.IsLookUp,
 		ScopesVersion: k.version,
 		Subjects:      make([]*apiv1.Subject, len(q.subjects)),

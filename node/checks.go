@@ -90,6 +90,9 @@ func (outcomeCounting) Connect(archive *decisions.Archive, checker *check.Checke
 func newFindingRecorder(checker *check.Checker) func(d *apiv1.Decision, result string) {
 	return func(d *apiv1.Decision, result string) {
 		stop, oldFinding, newFinding := stopReason(checker, d.Answer), parseFinding(d.LastFinding().GetResult()), parseFinding(result)
+		if d.History {
+			stop.ForAmount = false
+		}
 		suggestsTheft := blame.SuggestsStolenCard(stop, newFinding)
 		switch suggestedTheft := blame.SuggestsStolenCard(stop, oldFinding); {
 		case suggestsTheft && !suggestedTheft:
@@ -116,14 +119,14 @@ func newHabitRecorder(checker *check.Checker) func(last *apiv1.Decision, oldResu
 // belongsToHabit reports whether the amount of a payment with this last answer and finding is usual for
 // the payer. A stopped payment must be confirmed as good, and any other must not be a confirmed fraud.
 func belongsToHabit(last *apiv1.Decision, finding string) bool {
-	if stopsPayment(last.Answer.GetAdvice()) {
+	if stopsPayment(last.Answer.GetAdvice()) && !last.History {
 		return parseFinding(finding) == blame.OutcomeGood
 	}
 	return parseFinding(finding) != blame.OutcomeFraud
 }
 
 // newAuthorizationRecorder returns a callback that takes a declined payment out of paid_count_today and
-// paid_amount_today, and puts it back if it is approved after all. An approval is final.
+// paid_amount_today, and puts it back if it is approved after all. Only a reversal undoes an approval.
 func newAuthorizationRecorder(checker *check.Checker) func(*apiv1.Decision, string, payment.Counted) {
 	isApproval := func(o *apiv1.PaymentOutcome) bool { return outcome.Parse(o.Result) == outcome.Approved }
 	q := new(check.Query) // an archive makes one call at a time
@@ -132,6 +135,8 @@ func newAuthorizationRecorder(checker *check.Checker) func(*apiv1.Decision, stri
 		switch q.Before = before; {
 		case result == "declined", result == decisions.Unverified:
 			checker.Correct(q, advice, check.Declined)
+		case result == outcome.Reversed.String():
+			checker.Correct(q, advice, check.Reversed)
 		case d.Authorization().GetResult() == "declined" && !slices.ContainsFunc(d.Outcomes, isApproval):
 			checker.Correct(q, advice, check.NotDeclined)
 		default:
@@ -144,7 +149,6 @@ func newAuthorizationRecorder(checker *check.Checker) func(*apiv1.Decision, stri
 func newReportRecorder(checker *check.Checker) func(d *apiv1.Decision, report check.Report) {
 	return func(d *apiv1.Decision, report check.Report) {
 		q, _ := queryOfAnswer(d)
-		q.Before.IsRow = stored.IsPast(d)
 		checker.CountReport(q, report)
 	}
 }
@@ -169,7 +173,8 @@ func readQuery(q *check.Query, d *apiv1.Decision) risk.Advice {
 	c := stored.WithoutParties(d, d)
 	*q = check.Query{Institution: d.Institution, Now: time.UnixMilli(d.AtMs), DecisionID: d.Id, Subjects: q.Subjects}
 	q.IsPast = c.IsPast && c.TransactionID == "" // such a row is in no counter
-	q.Payment, q.OwnFacts = trials.ReadPayment(d.Payment), trials.AppendOwnFacts(nil, d)
+	q.Payment, q.OwnFacts, q.ClampedFacts = trials.ReadPayment(d.Payment), trials.AppendOwnFacts(nil, d), d.ClampedFacts
+	q.Before.IsRow = c.IsPast
 	q.Payment.Currency, q.Payment.Phase = c.Currency, c.Phase
 	q.Subjects, _ = trials.AppendSubjects(q.Subjects[:0], d)
 	if c.IsRefused() {

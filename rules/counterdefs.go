@@ -20,7 +20,10 @@ const (
 	CounterPrefix = "counters."
 
 	// countersProtocol is the first protocol in which the hub's set may declare counters.
-	countersProtocol  = 13
+	countersProtocol = 13
+	// setbackCountersProtocol is the first in which those may count declines, chargebacks, frauds and refunds.
+	setbackCountersProtocol = 14
+
 	maxWindow         = 366 * dayMillis
 	maxDistinctWindow = 30 * dayMillis
 	counterExample    = "{by: payer, window: 24h}"
@@ -31,6 +34,8 @@ type Counter struct {
 	Name string // as in the set; in an own set with [OwnPrefix] before it
 	// ID is a 48-bit hash of the definition, without the name. It is part of saved counters and stored decisions.
 	ID uint64
+	// FormerID is the ID that v0.10.0 has given it, which depended on the words and ranges of its own facts.
+	FormerID uint64
 	CounterShape
 
 	By, With Selector // With is the second of a pair; zero for none
@@ -40,12 +45,13 @@ type Counter struct {
 
 	// Condition has one rule, which fires for the payments that count. It is nil if all do.
 	Condition *Program
-	OwnFacts  []string // the names of the own facts that Where reads
+	OwnFacts  []string // the names of the own facts that it reads
 
 	IsBuiltIn   bool
 	WindowIndex int // of a built-in counter with a sliding window, in [WindowNames]
 
-	where *yaml.Node
+	where          *yaml.Node
+	conditionFacts []*fact // those that Where reads
 }
 
 // CounterShape is the part of a counter that decides how it is stored.
@@ -55,16 +61,20 @@ type CounterShape struct {
 	HasDistinct bool
 }
 
-// Selector chooses subjects of a check by role, by kind, or by both. A zero field matches any.
+// Selector chooses subjects of a check by role, by kind, or by both. A zero field matches any. Or it names an own
+// fact, whose value is the subject.
 type Selector struct {
 	Role risk.Role
 	Kind risk.Kind
+	Fact *Declaration
 }
 
 func (s Selector) String() string {
 	switch {
 	case s == Selector{}:
 		return ""
+	case s.Fact != nil:
+		return risk.FactPrefix + s.Fact.Name
 	case s.Kind == 0:
 		return s.Role.String()
 	case s.Role == 0:
@@ -81,15 +91,15 @@ const (
 	Attempts Only = iota // all
 	Passed               // those with advice up to observe, or an approval
 	Stopped              // those with stricter advice
-	Paid                 // those that were approved, or else neither refused nor declined
+	Paid                 // those that were approved, or else neither refused nor declined, and not reversed
 
-	// Only built-in counters have the following.
+	Usual      // those whose amounts make up a habit; only in a built-in counter
+	Suspicious // those that suggest a stolen card; likewise
 
-	Usual      // those whose amounts make up a habit
-	Suspicious // those that suggest a stolen card
 	Declined
 	Fraudulent
 	Refunded // not the payments, but their refunds
+	ChargedBack
 )
 
 // IsAboutHabit reports whether a counter keeps no single payments, so that it can be no limit.
@@ -98,7 +108,10 @@ func (o Only) IsAboutHabit() bool { return o == Usual || o == Suspicious }
 // IsSetback reports whether a counter counts what goes wrong with payments after their checks.
 func (o Only) IsSetback() bool { return o >= Declined }
 
-var onlyNames = []string{"attempts", "passed", "stopped", "paid"}
+var onlyNames = []string{
+	Attempts: "attempts", Passed: "passed", Stopped: "stopped", Paid: "paid",
+	Declined: "declined", Fraudulent: "fraud", Refunded: "refunded", ChargedBack: "charged_back",
+}
 
 // String is only for a declared counter.
 func (o Only) String() string { return onlyNames[o] }
@@ -160,7 +173,8 @@ func (c *Counter) Definition() string {
 	return "{" + strings.Join(append(parts, "window: "+c.Window.String()), ", ") + "}"
 }
 
-func (reader *yamlReader) counters(n *yaml.Node, offset time.Duration) (list []*Counter) {
+// counters reads the counters of a set whose facts and offset are known.
+func (reader *yamlReader) counters(n *yaml.Node, set *Set) (list []*Counter) {
 	switch count := len(n.Content) / 2; {
 	case n.Kind != yaml.MappingNode:
 		reader.errorAt(n, "counters must be a mapping from names to definitions, such as recent: %s", counterExample)
@@ -177,7 +191,7 @@ func (reader *yamlReader) counters(n *yaml.Node, offset time.Duration) (list []*
 		case findCounter(list, name) != nil:
 			reader.errorAt(pair[0], "field %q appears twice in %s", name, "counters")
 		default:
-			list = append(list, reader.counter(name, pair[1], offset))
+			list = append(list, reader.counter(name, pair[1], set))
 		}
 	}
 	return list
@@ -204,7 +218,7 @@ func (s *Set) CountersOf(r *Rule) []*Counter {
 func (c *Counter) ShortName() string { return strings.TrimPrefix(c.Name, OwnPrefix) }
 
 // counter reads as much as it can, so that the rules that read the counter cause no further problems.
-func (reader *yamlReader) counter(name string, n *yaml.Node, offset time.Duration) *Counter {
+func (reader *yamlReader) counter(name string, n *yaml.Node, set *Set) *Counter {
 	c, label := &Counter{Name: name}, CounterPrefix+name
 	if n.Kind != yaml.MappingNode {
 		reader.errorAt(n, "%s must be a mapping, such as %s", label, counterExample)
@@ -212,23 +226,26 @@ func (reader *yamlReader) counter(name string, n *yaml.Node, offset time.Duratio
 	}
 	fields := reader.fields(n, label, "by", "read_for", "distinct", "only", "where", "window")
 	if v := reader.requiredField(fields, n, "by", "use a role such as payer, a kind such as card, or a pair such as [payer, payee]"); v != nil {
-		c.By, c.With = reader.counterSubjects(v, label)
+		c.By, c.With = reader.counterSubjects(v, label, set)
 	}
 	if v := reader.requiredField(fields, n, "window", "use a length such as 10m, 8h or 90d, or one of day, month and year"); v != nil {
-		c.Window = reader.window(v, label, offset)
+		c.Window = reader.window(v, label, set.UTCOffset)
 	}
 	if v := fields["only"]; v != nil {
 		only := slices.Index(onlyNames, v.Value)
-		if only < 0 {
-			reader.errorAt(v, "%s.only: %.64q is not known; use one of %s", label, v.Value, strings.Join(onlyNames, ", "))
+		if only < 0 || v.Value == "" {
+			only = 0
+			reader.errorAt(v, "%s.only: %.64q is not known; use one of %s", label, v.Value, strings.Join(strings.Fields(strings.Join(onlyNames, " ")), ", "))
 		}
-		c.Only = Only(max(0, only))
+		c.Only = Only(only)
 	}
 	if v := fields["distinct"]; v != nil {
-		c.Distinct, c.HasDistinct = reader.selector(v, label+".distinct"), true
+		c.Distinct, c.HasDistinct = reader.countedSubject(v, label+".distinct", set), true
 		switch {
 		case c.Only == Paid:
 			reader.errorAt(v, "%s: a paid counter gives only a count and an amount; use only: passed with distinct", label)
+		case c.Only == Fraudulent:
+			reader.errorAt(v, "%s: a fraud counter gives only a count and an amount; use only: charged_back with distinct", label)
 		case c.Window.Millis > maxDistinctWindow:
 			reader.errorAt(v, "%s: distinct reaches at most 30 days; use a shorter window", label)
 		case c.Distinct != Selector{} && (c.Distinct == c.By || c.Distinct == c.With):
@@ -254,18 +271,32 @@ func otherParty(role risk.Role) risk.Role {
 	return risk.RolePayer
 }
 
-func (reader *yamlReader) counterSubjects(n *yaml.Node, label string) (first, second Selector) {
+func (reader *yamlReader) counterSubjects(n *yaml.Node, label string, set *Set) (first, second Selector) {
 	label += ".by"
 	switch {
 	case n.Kind != yaml.SequenceNode:
-		return reader.selector(n, label), second
+		return reader.countedSubject(n, label, set), second
 	case len(n.Content) == 1:
-		return reader.selector(n.Content[0], label), second
+		return reader.countedSubject(n.Content[0], label, set), second
 	case len(n.Content) != 2 || n.Content[0].Value == n.Content[1].Value:
 		reader.errorAt(n, "%s must be one role or kind, or two different ones", label)
 		return first, second
 	}
-	return reader.selector(n.Content[0], label), reader.selector(n.Content[1], label)
+	return reader.countedSubject(n.Content[0], label, set), reader.countedSubject(n.Content[1], label, set)
+}
+
+// countedSubject reads a selector, or an own fact such as facts.bin.
+func (reader *yamlReader) countedSubject(n *yaml.Node, label string, set *Set) Selector {
+	name, isFact := strings.CutPrefix(n.Value, risk.FactPrefix)
+	if !isFact {
+		return reader.selector(n, label)
+	}
+	i := slices.IndexFunc(set.Facts, func(d *Declaration) bool { return d.Name == name })
+	if i < 0 {
+		reader.errorAt(n, "%s: %.64q is not declared; add it under facts, which only an own rule set can have", label, n.Value)
+		return Selector{}
+	}
+	return Selector{Fact: set.Facts[i]}
 }
 
 // selector reads payer, card or payer.card.
@@ -273,7 +304,7 @@ func (reader *yamlReader) selector(n *yaml.Node, label string) Selector {
 	var names []string
 	for _, role := range []risk.Role{0, risk.RolePayer, risk.RolePayee} {
 		for kind := range risk.Kinds {
-			s := Selector{role, kind}
+			s := Selector{Role: role, Kind: kind}
 			if s.String() == n.Value && n.Value != "" {
 				return s
 			}

@@ -63,7 +63,7 @@ var counterValues = []struct {
 func anyCounter(*Counter) bool { return true }
 
 // onlyGrows reports whether no payment ever leaves a counter. A maximum or a time could not be taken back.
-func onlyGrows(c *Counter) bool { return c.Only != Paid }
+func onlyGrows(c *Counter) bool { return c.Only != Paid && c.Only != Fraudulent }
 
 func sinceLast(r *Reading, c *Counter) int64 {
 	if r.Count == 0 {
@@ -127,7 +127,7 @@ func valuesOfCounter(name string, known []string) (values []string) {
 
 // subjectsRead returns the subjects of a check whose payments the counter tells about.
 func (c *Counter) subjectsRead() (set subjects) {
-	for _, s := range []Selector{{cmp.Or(c.ReadFor, c.By.Role), c.By.Kind}, c.With} {
+	for _, s := range []Selector{{Role: cmp.Or(c.ReadFor, c.By.Role), Kind: c.By.Kind}, c.With} {
 		if s.Role != 0 {
 			set |= roleBit(s.Role)
 		} else if s.Kind != 0 {
@@ -142,12 +142,20 @@ func (c *compiler) compileCounter(counter *Counter, set *Set) {
 	definition := *counter
 	definition.Where = strings.Join(strings.Fields(counter.Where), "")
 	identity, readsClock := definition.Definition(), counter.Window.Calendar != ""
+	formerIdentity := identity
+	for _, s := range []Selector{counter.By, counter.With, counter.Distinct} {
+		if s.Fact != nil {
+			identity, counter.OwnFacts = identity+" "+s.Fact.sort(), append(counter.OwnFacts, s.Fact.Name)
+		}
+	}
 	if rule := c.compileWhere(counter); rule != nil {
 		closures := &closureCompiler{ast: rule.ast.NativeRep(), table: c.table}
 		closures.eachFact(func(f *fact) {
+			counter.conditionFacts = append(counter.conditionFacts, f)
 			switch d := f.declared; {
 			case d != nil:
-				identity += fmt.Sprintf(" %s %s %s %t", d.Name, d.Type(), d.Default(), d.IsRequired)
+				identity += fmt.Sprintf(" %s %s %s %t", d.Name, d.sort(), d.Default(), d.IsRequired)
+				formerIdentity += fmt.Sprintf(" %s %s %s %t", d.Name, d.Type(), d.Default(), d.IsRequired)
 				counter.OwnFacts = append(counter.OwnFacts, d.Name)
 			case !strings.HasPrefix(f.name, "payment.") || f.isAboutProducts:
 				c.reader.errorAt(counter.where, "%s%s.where reads %s, but may read only the payment and your own facts; test that in the rule", CounterPrefix, counter.Name, f.name)
@@ -159,9 +167,20 @@ func (c *compiler) compileCounter(counter *Counter, set *Set) {
 		counter.Condition.finish(c.env)
 	}
 	if readsClock {
-		identity += fmt.Sprint(" ", set.UTCOffset.Minutes())
+		offset := fmt.Sprint(" ", set.UTCOffset.Minutes())
+		identity, formerIdentity = identity+offset, formerIdentity+offset
 	}
-	counter.ID, counter.where = counterID(identity), nil
+	counter.ID, counter.FormerID, counter.where = counterID(identity), counterID(formerIdentity), nil
+}
+
+// LacksField reports whether a check lacks a field that the counter's condition reads.
+func (c *Counter) LacksField(f *Facts) bool {
+	return slices.ContainsFunc(c.conditionFacts, func(read *fact) bool {
+		if read.declared != nil {
+			return f.Own == nil || f.Own.Missing>>read.declared.index&1 == 1
+		}
+		return read.name == "payment.amount" && f.Payment.Amount == 0 || read.text != nil && read.text(f) == ""
+	})
 }
 
 // compileWhere returns nil if the counter has no valid condition.
@@ -169,7 +188,7 @@ func (c *compiler) compileWhere(counter *Counter) *compiledRule {
 	if counter.Where == "" {
 		return nil
 	}
-	const phases = 1<<risk.PhasePre | 1<<risk.PhaseIn
+	const phases = 1<<risk.PhasePre | 1<<risk.PhaseIn | 1<<risk.PhasePost // a refund is checked after its payment
 	return c.compile(&Rule{
 		ID: CounterPrefix + counter.Name, Phases: phases, When: counter.Where, Advice: risk.Observe, Mode: On,
 		Line: counter.where.Line, when: counter.where,

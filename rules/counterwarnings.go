@@ -24,7 +24,7 @@ func (v *review) reportShortHistory(r *reviewedRule) {
 			continue
 		}
 		f := closures.table.byName[names[0]]
-		if !f.isAboutPayments() || f.counter.Window.Millis <= dayMillis || r.Advice <= risk.Observe {
+		if !f.isAboutPayments() || f.counter.Only.IsSetback() || f.counter.Window.Millis <= dayMillis || r.Advice <= risk.Observe {
 			continue
 		}
 		history := CounterPrefix + f.counter.ShortName() + ".history"
@@ -58,7 +58,7 @@ func (v *review) reportShortWindow(r *reviewedRule) {
 	}
 }
 
-// reportCounterConditions looks for the mistakes in a counter's condition that would keep it empty.
+// reportCounterConditions looks for the mistakes in a counter's condition that would keep it empty, or count too much.
 func (v *review) reportCounterConditions() {
 	for _, c := range v.program.set.Counters {
 		if c.Condition == nil {
@@ -69,6 +69,9 @@ func (v *review) reportCounterConditions() {
 		if inner.reportImpossibleValues(r); !r.warned && inner.isImpossible(r) {
 			inner.warn(r, "can never be true: its conditions contradict each other; correct one of them")
 		}
+		inner.reportEarlyDivision(r)
+		inner.reportZeroDivisors(r)
+		inner.reportDefaults(r)
 		v.warnings = append(v.warnings, inner.warnings...)
 	}
 }

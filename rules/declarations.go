@@ -53,6 +53,26 @@ func (d *Declaration) Type() string {
 	return fmt.Sprintf("%d..%d", d.low, d.high)
 }
 
+// sort is like Type, without the words or the range. A counter keeps its meaning if those change.
+func (d *Declaration) sort() string {
+	switch {
+	case d.isBool:
+		return "bool"
+	case d.words != nil:
+		return "word"
+	}
+	return "number"
+}
+
+// AppendSubject appends the canonical text of a value by which a counter counts. It appends nothing for a value that is
+// unreadable, or none of the declared ones.
+func (d *Declaration) AppendSubject(text []byte, sent string) []byte {
+	if value, isReadable := d.parse(strings.TrimSpace(sent)); isReadable && d.includes(value) {
+		return d.appendValue(text, value)
+	}
+	return text
+}
+
 // Default returns the value that rules read if the fact is missing or unreadable, and not required.
 func (d *Declaration) Default() string { return string(d.appendValue(nil, d.defaultValue)) }
 

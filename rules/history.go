@@ -73,7 +73,9 @@ func (w *NeededFacts) Counts(kinds ...Only) bool {
 }
 
 // ReadsSetbacks reports whether a rule reads declines, frauds or refunds.
-func (w *NeededFacts) ReadsSetbacks() bool { return w.Counts(Declined, Fraudulent, Refunded) }
+func (w *NeededFacts) ReadsSetbacks() bool {
+	return w.Counts(Declined, Fraudulent, Refunded, ChargedBack)
+}
 
 // ReadsToday reports whether a rule reads a built-in fact about the payments since midnight.
 func (w *NeededFacts) ReadsToday() bool {

@@ -134,7 +134,7 @@ func readAddition(source []byte, target *Set, isOwn bool) (set *Set, nodes []*ya
 		set.Rules = reader.addedRules(list)
 		var added []*Counter
 		if counters := top["counters"]; counters != nil {
-			added = reader.counters(counters, target.UTCOffset)
+			added = reader.counters(counters, set)
 		}
 		reader.checkUTCOffset(root, top["utc_offset"], set, added)
 		isReplaced := func(c *Counter) bool { return findCounter(added, c.Name) != nil }

@@ -115,7 +115,7 @@ func parse(source []byte, isOwn bool) *Set {
 		set.UTCOffset = reader.offset(n)
 	}
 	if n := top["counters"]; n != nil {
-		set.Counters = reader.counters(n, set.UTCOffset)
+		set.Counters = reader.counters(n, set)
 	}
 	if n := reader.requiredField(top, root, "on_error", "specify the advice to use if a rule fails, such as {pre: step_up, in: step_up, post: observe}"); n != nil {
 		set.OnError = reader.onError(n)

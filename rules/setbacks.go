@@ -9,9 +9,10 @@ type Setback uint8
 
 // The setbacks that a node counts.
 const (
-	Decline Setback = iota + 1 // a check was reported as declined
-	Fraud                      // a payment was reported as charged_back or confirmed_fraud
-	Refund                     // the merchant has paid an amount back
+	Decline    Setback = iota + 1 // a check was reported as declined
+	Fraud                         // a payment was reported as charged_back or confirmed_fraud
+	Refund                        // the merchant has paid an amount back
+	Chargeback                    // a payment was reported as charged_back, however the dispute ends; no built-in fact counts it
 )
 
 // Setbacks holds the counts of a subject's setbacks in each window.
@@ -74,5 +75,5 @@ func (s *Setbacks) field(name string) *int64 {
 
 // Only returns what the counter of a setback counts. Zero stands for all attempts.
 func (s Setback) Only() Only {
-	return [...]Only{0: Attempts, Decline: Declined, Fraud: Fraudulent, Refund: Refunded}[s]
+	return [...]Only{0: Attempts, Decline: Declined, Fraud: Fraudulent, Refund: Refunded, Chargeback: ChargedBack}[s]
 }

@@ -30,7 +30,7 @@ type StoryPayment struct {
 }
 
 // StoryResults lists what can happen to a payment of a story.
-var StoryResults = []string{"stopped", "denied", "approved", "declined", "charged_back", "refunded"}
+var StoryResults = []string{"stopped", "denied", "approved", "declined", "reversed", "charged_back", "fraud", "refunded"}
 
 // A StoryCounter sets the counters in facts. It gives up when the context ends.
 type StoryCounter func(ctx context.Context, p *Program, s *Story, facts *Facts)

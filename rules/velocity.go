@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"slices"
 	"time"
 
 	"cel.dev/cel-go/common/ast"
@@ -115,6 +116,9 @@ func (c *closureCompiler) eachFact(visit func(*fact)) {
 // NeededProtocol returns the minimum protocol version required to publish the rule set. If the
 // version is not 0, it also returns the name of a fact or a field that requires it.
 func (p *Program) NeededProtocol() (protocol uint32, fact string) {
+	if i := slices.IndexFunc(p.set.Counters, func(c *Counter) bool { return c.Only.IsSetback() }); i >= 0 {
+		return setbackCountersProtocol, "only: " + p.set.Counters[i].Only.String()
+	}
 	if len(p.set.Counters) > 0 {
 		return countersProtocol, "counters"
 	}

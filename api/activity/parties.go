@@ -28,7 +28,7 @@ func OwnTokens(s *apiv1.Subject) *apiv1.Subject {
 
 // Brief returns the parts of a decision that [stored.CheckOf] reads. The result shares its payment and outcomes.
 func Brief(d *apiv1.Decision) *apiv1.Decision {
-	brief := &apiv1.Decision{Id: d.Id, AtMs: d.AtMs, Payment: d.Payment, Outcomes: d.Outcomes, Past: d.Past}
+	brief := &apiv1.Decision{Id: d.Id, AtMs: d.AtMs, Payment: d.Payment, Outcomes: d.Outcomes, Past: d.Past, History: d.History}
 	brief.OnlyFinding, brief.OutcomesDeleted = d.OnlyFinding, d.OutcomesDeleted
 	brief.Answer = &apiv1.CheckResponse{Advice: d.Answer.GetAdvice(), Unenforced: d.Answer.GetUnenforced()}
 	for _, r := range d.Answer.GetReasons() {

@@ -109,6 +109,9 @@ func WithoutParties[S any](d *apiv1.Decision, source S) payment.Check[S] {
 	c.IsAboveLimit = slices.ContainsFunc(d.Answer.GetReasons(), func(r *apiv1.Reason) bool {
 		return r.LimitAmount != nil && c.Amount > *r.LimitAmount
 	})
+	if d.History { // its advice has stopped nothing
+		c.Advice, c.IsAboveLimit = risk.Allow, false
+	}
 	for _, o := range d.Outcomes {
 		c.Outcomes = append(c.Outcomes, OutcomeOf(o))
 	}

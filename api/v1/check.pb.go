@@ -755,7 +755,10 @@ type CheckRequest struct {
 	// If true, the check is a look-up: it shows the decision that a payment would get, but is not a
 	// payment itself. It updates no counters and raises no alerts, regardless of phase and purpose.
 	// Its record can be retrieved only by decision_id.
-	LookUp        bool `protobuf:"varint,10,opt,name=look_up,json=lookUp,proto3" json:"look_up,omitempty"`
+	LookUp bool `protobuf:"varint,10,opt,name=look_up,json=lookUp,proto3" json:"look_up,omitempty"`
+	// With past: what has happened to the payment, which then counts whatever its advice is. One of approved, declined
+	// and reversed, which the node stores as its outcome, or paid if the result is not known. A v0.10.0 node refuses it.
+	History       string `protobuf:"bytes,11,opt,name=history,proto3" json:"history,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -860,6 +863,13 @@ func (x *CheckRequest) GetLookUp() bool {
 	return false
 }
 
+func (x *CheckRequest) GetHistory() string {
+	if x != nil {
+		return x.History
+	}
+	return ""
+}
+
 // CheckResponse contains the decision for one check.
 type CheckResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -937,8 +947,12 @@ type CheckResponse struct {
 	// Set by the client if another institution's node served the check. That node received no facts,
 	// and did not run your own rules.
 	WithoutOwnRules bool `protobuf:"varint,29,opt,name=without_own_rules,json=withoutOwnRules,proto3" json:"without_own_rules,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// Only for a check with history. "known": the node had the payment already, so report its result as an outcome.
+	// "covered": a counter has skipped it, because it has that period, whose decisions are gone. "unstored": it has
+	// counted, but storing its decision would have displaced others.
+	HistoryNote   string `protobuf:"bytes,30,opt,name=history_note,json=historyNote,proto3" json:"history_note,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *CheckResponse) Reset() {
@@ -1172,6 +1186,13 @@ func (x *CheckResponse) GetWithoutOwnRules() bool {
 		return x.WithoutOwnRules
 	}
 	return false
+}
+
+func (x *CheckResponse) GetHistoryNote() string {
+	if x != nil {
+		return x.HistoryNote
+	}
+	return ""
 }
 
 // OtherInstitution identifies the institution whose node served the check, and contains the data
@@ -2328,7 +2349,7 @@ const file_risknet_v1_check_proto_rawDesc = "" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12'\n" +
 	"\x05scope\x18\x02 \x01(\v2\x11.risknet.v1.ScopeR\x05scope\x12\x14\n" +
 	"\x05epoch\x18\x03 \x01(\rR\x05epoch\x12\x14\n" +
-	"\x05token\x18\x04 \x01(\fR\x05token\"\xc3\x03\n" +
+	"\x05token\x18\x04 \x01(\fR\x05token\"\xdd\x03\n" +
 	"\fCheckRequest\x12-\n" +
 	"\apayment\x18\x01 \x01(\v2\x13.risknet.v1.PaymentR\apayment\x12/\n" +
 	"\bsubjects\x18\x02 \x03(\v2\x13.risknet.v1.SubjectR\bsubjects\x12\x19\n" +
@@ -2342,11 +2363,12 @@ const file_risknet_v1_check_proto_rawDesc = "" +
 	"\x04past\x18\b \x01(\bR\x04past\x129\n" +
 	"\x05facts\x18\t \x03(\v2#.risknet.v1.CheckRequest.FactsEntryR\x05facts\x12\x17\n" +
 	"\alook_up\x18\n" +
-	" \x01(\bR\x06lookUp\x1aP\n" +
+	" \x01(\bR\x06lookUp\x12\x18\n" +
+	"\ahistory\x18\v \x01(\tR\ahistory\x1aP\n" +
 	"\n" +
 	"FactsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12,\n" +
-	"\x05value\x18\x02 \x01(\v2\x16.google.protobuf.ValueR\x05value:\x028\x01\"\x8e\b\n" +
+	"\x05value\x18\x02 \x01(\v2\x16.google.protobuf.ValueR\x05value:\x028\x01\"\xb1\b\n" +
 	"\rCheckResponse\x12\x16\n" +
 	"\x06advice\x18\x01 \x01(\tR\x06advice\x12\x16\n" +
 	"\x06listed\x18\x02 \x01(\bR\x06listed\x12,\n" +
@@ -2384,7 +2406,8 @@ const file_risknet_v1_check_proto_rawDesc = "" +
 	"\flimit_amount\x18\x1a \x01(\x03H\x00R\vlimitAmount\x88\x01\x01\x12\x1b\n" +
 	"\town_rules\x18\x1b \x01(\tR\bownRules\x12%\n" +
 	"\x0enetwork_advice\x18\x1c \x01(\tR\rnetworkAdvice\x12*\n" +
-	"\x11without_own_rules\x18\x1d \x01(\bR\x0fwithoutOwnRulesB\x0f\n" +
+	"\x11without_own_rules\x18\x1d \x01(\bR\x0fwithoutOwnRules\x12!\n" +
+	"\fhistory_note\x18\x1e \x01(\tR\vhistoryNoteB\x0f\n" +
 	"\r_limit_amount\"\xaa\x01\n" +
 	"\x10OtherInstitution\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x19\n" +

@@ -67,7 +67,11 @@ type Decision struct {
 	// finding, do not count the payment as good.
 	OutcomesDeleted bool `protobuf:"varint,19,opt,name=outcomes_deleted,json=outcomesDeleted,proto3" json:"outcomes_deleted,omitempty"`
 	// The declared counters whose identifiers the check had, as rules have read them.
-	Counters      []*CounterReading `protobuf:"bytes,20,rep,name=counters,proto3" json:"counters,omitempty"`
+	Counters []*CounterReading `protobuf:"bytes,20,rep,name=counters,proto3" json:"counters,omitempty"`
+	// The check was a row of loaded history. It counts as what has happened to it, and its advice had no effect.
+	History bool `protobuf:"varint,21,opt,name=history,proto3" json:"history,omitempty"`
+	// The own facts that were outside their ranges. own_facts has the nearest end.
+	ClampedFacts  []string `protobuf:"bytes,22,rep,name=clamped_facts,json=clampedFacts,proto3" json:"clamped_facts,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -238,6 +242,20 @@ func (x *Decision) GetOutcomesDeleted() bool {
 func (x *Decision) GetCounters() []*CounterReading {
 	if x != nil {
 		return x.Counters
+	}
+	return nil
+}
+
+func (x *Decision) GetHistory() bool {
+	if x != nil {
+		return x.History
+	}
+	return false
+}
+
+func (x *Decision) GetClampedFacts() []string {
+	if x != nil {
+		return x.ClampedFacts
 	}
 	return nil
 }
@@ -810,7 +828,7 @@ type PaymentOutcome struct {
 	// transaction id name different payers or payees, subjects or paid_from_ms say which is meant.
 	DecisionId    string `protobuf:"bytes,1,opt,name=decision_id,json=decisionId,proto3" json:"decision_id,omitempty"`
 	TransactionId string `protobuf:"bytes,2,opt,name=transaction_id,json=transactionId,proto3" json:"transaction_id,omitempty"`
-	// approved or declined; or later charged_back, confirmed_fraud, confirmed_good or dispute_won.
+	// approved, declined or reversed; or later charged_back, confirmed_fraud, confirmed_good or dispute_won.
 	Result string `protobuf:"bytes,3,opt,name=result,proto3" json:"result,omitempty"`
 	// When it happened; left out, when the node was told.
 	AtMs int64 `protobuf:"varint,4,opt,name=at_ms,json=atMs,proto3" json:"at_ms,omitempty"`
@@ -1803,7 +1821,7 @@ var File_risknet_v1_decisions_proto protoreflect.FileDescriptor
 const file_risknet_v1_decisions_proto_rawDesc = "" +
 	"\n" +
 	"\x1arisknet/v1/decisions.proto\x12\n" +
-	"risknet.v1\x1a\x16risknet/v1/check.proto\"\xc7\x06\n" +
+	"risknet.v1\x1a\x16risknet/v1/check.proto\"\x86\a\n" +
 	"\bDecision\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x13\n" +
 	"\x05at_ms\x18\x02 \x01(\x03R\x04atMs\x12 \n" +
@@ -1825,7 +1843,9 @@ const file_risknet_v1_decisions_proto_rawDesc = "" +
 	"\bevidence\x18\x11 \x03(\v2\x18.risknet.v1.RuleEvidenceR\bevidence\x12!\n" +
 	"\fonly_finding\x18\x12 \x01(\bR\vonlyFinding\x12)\n" +
 	"\x10outcomes_deleted\x18\x13 \x01(\bR\x0foutcomesDeleted\x126\n" +
-	"\bcounters\x18\x14 \x03(\v2\x1a.risknet.v1.CounterReadingR\bcounters\x1a;\n" +
+	"\bcounters\x18\x14 \x03(\v2\x1a.risknet.v1.CounterReadingR\bcounters\x12\x18\n" +
+	"\ahistory\x18\x15 \x01(\bR\ahistory\x12#\n" +
+	"\rclamped_facts\x18\x16 \x03(\tR\fclampedFacts\x1a;\n" +
 	"\rOwnFactsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\a\n" +

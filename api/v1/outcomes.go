@@ -11,9 +11,12 @@ import (
 // outcome and a finding.
 func IsAuthorizationResult(result string) bool { return outcome.Parse(result).IsAuthorization() }
 
-// Authorization returns the outcome of the authorization (approved or declined), or nil if none was
-// reported.
+// Authorization returns the outcome of the authorization (approved, declined or reversed), or nil if none was
+// reported. A reversal is final.
 func (x *Decision) Authorization() *PaymentOutcome {
+	if i := slices.IndexFunc(x.GetOutcomes(), func(o *PaymentOutcome) bool { return o.Result == outcome.Reversed.String() }); i >= 0 {
+		return x.Outcomes[i]
+	}
 	for _, o := range slices.Backward(x.GetOutcomes()) {
 		if IsAuthorizationResult(o.Result) {
 			return o
@@ -47,3 +50,13 @@ func (x *Decision) HasOutcome(result string) bool {
 		return wanted != outcome.None && (x.Authorization().GetResult() == result || finding == wanted)
 	}
 }
+
+// PaidHistory is the value of [CheckRequest.History] for a payment whose result is not known.
+const PaidHistory = "paid"
+
+// The values of [CheckResponse.HistoryNote].
+const (
+	HistoryKnown    = "known"
+	HistoryCovered  = "covered"
+	HistoryUnstored = "unstored"
+)

@@ -249,9 +249,12 @@ type OwnRulesCall struct {
 	MayStop uint32 `protobuf:"varint,7,opt,name=may_stop,json=mayStop,proto3" json:"may_stop,omitempty"`
 	// Only with source: the ids, such as own/daily, of the spending limits that the brake must leave alone. The command
 	// line and the console name those that have passed a trial, and the unchanged ones that were exempt before.
-	ExemptLimits  []string `protobuf:"bytes,8,rep,name=exempt_limits,json=exemptLimits,proto3" json:"exempt_limits,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	ExemptLimits []string `protobuf:"bytes,8,rep,name=exempt_limits,json=exemptLimits,proto3" json:"exempt_limits,omitempty"`
+	// The names of the changed counters that may begin with less history than their former versions have. Without that,
+	// the node refuses a set that would reopen a limit.
+	AcceptedLosses []string `protobuf:"bytes,9,rep,name=accepted_losses,json=acceptedLosses,proto3" json:"accepted_losses,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *OwnRulesCall) Reset() {
@@ -349,6 +352,13 @@ func (x *OwnRulesCall) GetMayStop() uint32 {
 func (x *OwnRulesCall) GetExemptLimits() []string {
 	if x != nil {
 		return x.ExemptLimits
+	}
+	return nil
+}
+
+func (x *OwnRulesCall) GetAcceptedLosses() []string {
+	if x != nil {
+		return x.AcceptedLosses
 	}
 	return nil
 }
@@ -554,7 +564,7 @@ const file_risknet_v1_ownrules_proto_rawDesc = "" +
 	"\x15ChangeOwnRulesRequest\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\fR\x04call\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x1c\n" +
-	"\tsignature\x18\x03 \x01(\fR\tsignature\"\x83\x02\n" +
+	"\tsignature\x18\x03 \x01(\fR\tsignature\"\xac\x02\n" +
 	"\fOwnRulesCall\x12\x1d\n" +
 	"\n" +
 	"network_id\x18\x01 \x01(\fR\tnetworkId\x12\x17\n" +
@@ -565,7 +575,8 @@ const file_risknet_v1_ownrules_proto_rawDesc = "" +
 	"rollBackTo\x12\x1d\n" +
 	"\tbrake_off\x18\x06 \x01(\bH\x00R\bbrakeOff\x12\x19\n" +
 	"\bmay_stop\x18\a \x01(\rR\amayStop\x12#\n" +
-	"\rexempt_limits\x18\b \x03(\tR\fexemptLimitsB\b\n" +
+	"\rexempt_limits\x18\b \x03(\tR\fexemptLimits\x12'\n" +
+	"\x0faccepted_losses\x18\t \x03(\tR\x0eacceptedLossesB\b\n" +
 	"\x06change\"\xd3\x02\n" +
 	"\x0eOwnPublication\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x10\n" +

@@ -252,6 +252,15 @@ func (m *OwnRulesCall) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		}
 		i -= size
 	}
+	if len(m.AcceptedLosses) > 0 {
+		for iNdEx := len(m.AcceptedLosses) - 1; iNdEx >= 0; iNdEx-- {
+			i -= len(m.AcceptedLosses[iNdEx])
+			copy(dAtA[i:], m.AcceptedLosses[iNdEx])
+			i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.AcceptedLosses[iNdEx])))
+			i--
+			dAtA[i] = 0x4a
+		}
+	}
 	if len(m.ExemptLimits) > 0 {
 		for iNdEx := len(m.ExemptLimits) - 1; iNdEx >= 0; iNdEx-- {
 			i -= len(m.ExemptLimits[iNdEx])
@@ -573,6 +582,12 @@ func (m *OwnRulesCall) SizeVT() (n int) {
 	}
 	if len(m.ExemptLimits) > 0 {
 		for _, s := range m.ExemptLimits {
+			l = len(s)
+			n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+		}
+	}
+	if len(m.AcceptedLosses) > 0 {
+		for _, s := range m.AcceptedLosses {
 			l = len(s)
 			n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 		}
@@ -1453,6 +1468,38 @@ func (m *OwnRulesCall) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
 				return io.ErrUnexpectedEOF
 			}
 			m.ExemptLimits = append(m.ExemptLimits, string(dAtA[iNdEx:postIndex]))
+			iNdEx = postIndex
+		case 9:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field AcceptedLosses", wireType)
+			}
+			var stringLen uint64
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				stringLen |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			intStringLen := int(stringLen)
+			if intStringLen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + intStringLen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			m.AcceptedLosses = append(m.AcceptedLosses, string(dAtA[iNdEx:postIndex]))
 			iNdEx = postIndex
 		default:
 			iNdEx = preIndex

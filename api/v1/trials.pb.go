@@ -513,7 +513,8 @@ type Reach struct {
 	Merged bool `protobuf:"varint,12,opt,name=merged,proto3" json:"merged,omitempty"`
 	// Why rebuilt counters are incomplete: "node" (a node did not send its decisions), "kept" (older
 	// records were deleted), "dropped" (records were not stored, or a node crashed), "limit" (earlier
-	// decisions were not read), "memory" or "key" (the token key was replaced).
+	// decisions were not read), "memory", "key" (the token key was replaced) or "order" (loaded rows
+	// could not be sorted).
 	CounterGaps []string `protobuf:"bytes,13,rep,name=counter_gaps,json=counterGaps,proto3" json:"counter_gaps,omitempty"`
 	// The trial ran out of time or memory at to_ms, which is earlier than requested.
 	EndedEarly bool `protobuf:"varint,14,opt,name=ended_early,json=endedEarly,proto3" json:"ended_early,omitempty"`

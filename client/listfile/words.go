@@ -59,13 +59,27 @@ var paymentResults = wordMap(map[string]string{
 	"refunded":        "refund 已退款 转入退款",
 })
 
+// reversalWords and openWords are the states of an unpaid order that was reversed, or can still be paid.
+const (
+	reversalWords = "reversed reversal void voided revoked 冲正 已冲正 冲正成功 撤销 已撤销 撤销成功"
+	openWords     = "notpay unpaid waitbuyerpay userpaying accept 待支付 未支付 待付款 未付款 等待买家付款 支付中 用户支付中"
+)
+
+var reversals, openStates = wordSet(reversalWords), wordSet(openWords)
+
+// IsReversal reports whether a result says that a payment was reversed or voided.
+func IsReversal(text string) bool { return reversals[squeezeWord(text)] }
+
+// IsOpenState reports whether an unpaid order can still be paid.
+func IsOpenState(text string) bool { return openStates[squeezeWord(text)] }
+
 // gatewayResults are further results, written without underscores. Unlike paymentResults, they never
 // make a column's title a question: a column "error" or "captured" does not hold the result.
 var gatewayResults = wordMap(map[string]string{
 	"approved":       "authorised authorized accept accepted allow allowed pass captured sentforsettle settledexternally 放行",
 	"declined":       "deny denied reject block blocked error insufficientfunds 拦截 余额不足",
 	"confirmed_good": "legit nonfraud nofraud notfraud",
-	"unpaid":         "expired unpaid waitbuyerpay userpaying revoked 待付款 未付款 等待买家付款 支付中 用户支付中 超时关闭 订单关闭 已过期 已冲正",
+	"unpaid":         "expired unpaid waitbuyerpay userpaying 待付款 未付款 等待买家付款 支付中 用户支付中 超时关闭 订单关闭 已过期 " + reversalWords,
 	"refunded":       "refundedexternally",
 	"dispute_won": "chargebackreversed chargebackreversal chargebackwon disputewon won prearbitrationwon schemearbitrationwon " +
 		"issuerresponsetimeframeexpired 拒付撤销 拒付已撤销 抗辩成功",

@@ -36,6 +36,9 @@ func newCounter(now time.Time) *counter {
 
 // addAnswer expects the newest answers first.
 func (c *counter) addAnswer(d *apiv1.Decision) {
+	if d.History { // nobody has acted on its advice, and it is of another period
+		return
+	}
 	next := stored.CheckOf(d, causesOf(d.Answer))
 	if next.IsPayment() {
 		c.result.Answers++

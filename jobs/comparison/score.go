@@ -71,7 +71,7 @@ func labelOf(p *payment.Payment[causes]) scorecard.Label {
 
 func oldDecisionOf(p *payment.Payment[causes]) scorecard.OldDecision {
 	switch authorization := p.Authorization(); {
-	case authorization == outcome.Approved || p.WasChargedBack(): // a chargeback implies an approval
+	case authorization == outcome.Approved || authorization == outcome.Reversed || p.WasChargedBack(): // these imply an approval
 		return scorecard.Approved
 	case authorization == outcome.Declined:
 		return scorecard.Declined

@@ -68,6 +68,7 @@ var counterGapReasons = map[string]Text{
 	"limit":   i18n.Textf("the counters lack earlier payments that the trial did not read"),
 	"memory":  i18n.Textf("the counters lack payments that did not fit into the trial's memory"),
 	"key":     i18n.Textf("the counters may lack payments from before a key rotation"),
+	"order":   i18n.Textf("some loaded rows were not in the order of time, so the counters lacked them"),
 }
 
 // replayGaps lists the data that a trial lacked while it rebuilt counters.

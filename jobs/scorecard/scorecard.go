@@ -28,7 +28,7 @@ func LabelOf(result outcome.Result) Label {
 	switch {
 	case result.IsFraud():
 		return Fraud
-	case result == outcome.Declined:
+	case result == outcome.Declined, result == outcome.Reversed:
 		return Neither
 	}
 	return Good

@@ -52,6 +52,8 @@ type ChangeOwnRules struct {
 	Mode rules.Mode
 
 	Set string // for a rollback: a hash, "none", or empty for the set before
+
+	AcceptedLosses []string // the names of changed counters that may lose history
 }
 
 // OwnRulesPlan says which own rules would run.
@@ -86,7 +88,7 @@ func (r ChangeOwnRules) Plan(ctx context.Context, node ownRulesNode) (*OwnRulesP
 			problem.Remedy("run the command again", "reload the page, and propose your change again"))
 	}
 	plan := &OwnRulesPlan{Caveats: Caveats{NeedsConfirmation: true, NeedsSecondPerson: true}}
-	plan.Call = &apiv1.OwnRulesCall{After: r.After}
+	plan.Call = &apiv1.OwnRulesCall{After: r.After, AcceptedLosses: r.AcceptedLosses}
 	switch r.Action {
 	case OwnRulesBrakeOn, OwnRulesBrakeOff:
 		if len(status.Source) == 0 {

@@ -17,6 +17,7 @@ import (
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/jobs/explain"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/payment"
 	"github.com/risknet/risknet/rules"
 )
 
@@ -64,6 +65,27 @@ func (s *RulesState) VerifyKeysToActivate(author *client.Author, source []byte) 
 	}
 	return problem.Errorf("activate: a new rule set must be signed with %d hub keys, but you are using only %d; nothing was published. Add --draft FILE so that another key holder can sign",
 		s.Network.Threshold, keyCount)
+}
+
+// RefuseLosses fails if a set changes a spending limit's counter of over a day, unless that is accepted by name. The hub
+// cannot see whether its members still store the decisions from which they would fill it.
+func (s *RulesState) RefuseLosses(ctx context.Context, node explain.Node, source []byte, accepted []string) error {
+	next, err := rules.Compile(source)
+	if err != nil || s.Active == 0 || len(next.Counters()) == 0 {
+		return nil //nolint:nilerr // the network refuses an invalid set
+	}
+	activeSource, err := node.RuleSource(ctx, s.Active)
+	if err != nil {
+		return err
+	}
+	active, _ := rules.Compile(activeSource) // nil has no counters
+	for _, r := range next.Replacements(active) {
+		if r.Old.Only == rules.Paid && min(r.Old.Window.Millis, r.New.Window.Millis) > payment.RepeatWindowMillis && !r.IsAccepted(accepted) {
+			return problem.Errorf("rules: the counter %[1]s of rule %[2]s has changed, so members forget the payments whose decisions they no longer store; "+
+				"add the new rule beside the old one until its window is full, or accept the loss with --accept-loss %[1]s", r.New.ShortName(), r.Rule)
+		}
+	}
+	return nil
 }
 
 // Fingerprint changes with the set in force, its stop limit, and the rollout.
@@ -166,6 +188,8 @@ type ActivateRules struct {
 	Version uint32
 	// StopLimitPPM is zero for [risk.DefaultStopLimit]. For the set in force, it changes the limit.
 	StopLimitPPM uint32
+	// AcceptedLosses is for [RulesState.RefuseLosses].
+	AcceptedLosses []string
 }
 
 // Plan chooses the command. Only a stop limit needs [StageRules].
@@ -176,14 +200,14 @@ func (r ActivateRules) Plan(ctx context.Context, node explain.Node) (*RulesPlan,
 	}
 	isActive := r.Version == state.Active
 	if r.StopLimitPPM != 0 && (r.StopLimitPPM != risk.DefaultStopLimit || isActive) {
-		return StageRules{Version: r.Version, Stage: risk.RulesEverywhere, StopLimitPPM: r.StopLimitPPM}.Plan(ctx, node)
+		return StageRules{Version: r.Version, Stage: risk.RulesEverywhere, StopLimitPPM: r.StopLimitPPM, AcceptedLosses: r.AcceptedLosses}.Plan(ctx, node)
 	}
 	plan := state.newPlan(&risk.ActivateRules{Version: r.Version})
 	if isActive {
 		plan.NoEffect = rulesInForceError(r.Version)
 	}
 	plan.EndedRollout = state.rolloutEndedBy(r.Version)
-	return plan, plan.putInForce(ctx, node, r.Version, risk.DefaultStopLimit)
+	return plan, plan.putInForce(ctx, node, r.Version, risk.DefaultStopLimit, r.AcceptedLosses)
 }
 
 func rulesInForceError(version uint32) error {
@@ -198,14 +222,14 @@ func (s *RulesState) rolloutEndedBy(version uint32) uint32 {
 	return 0
 }
 
-func (p *RulesPlan) putInForce(ctx context.Context, node explain.Node, version, stopLimitPPM uint32) (err error) {
+func (p *RulesPlan) putInForce(ctx context.Context, node explain.Node, version, stopLimitPPM uint32, acceptedLosses []string) (err error) {
 	if p.Source, err = node.RuleSource(ctx, version); err != nil {
 		return err
 	}
 	p.StopLimitPPM = stopLimitPPM
 	p.Warnings = append(p.Warnings, p.Before.RollbackWarnings(p.Source)...)
 	p.NeedsQuorum = p.Before.needsApproval(p.Source) || stopLimitPPM > risk.DefaultStopLimit
-	return nil
+	return p.Before.RefuseLosses(ctx, node, p.Source, acceptedLosses)
 }
 
 // StageRules moves a published set to a stage of its rollout.
@@ -214,6 +238,8 @@ type StageRules struct {
 	Stage        risk.RulesStage
 	Institutions []string // for [risk.RulesAtSomeInstitutions]
 	StopLimitPPM uint32   // for the stages in which the set is in force; zero for [risk.DefaultStopLimit]
+
+	AcceptedLosses []string // see [RulesState.RefuseLosses]
 }
 
 // Plan fails if an institution has no node, because its name is then probably mistyped.
@@ -241,7 +267,7 @@ func (r StageRules) Plan(ctx context.Context, node explain.Node) (*RulesPlan, er
 	params.StopLimitPPM = cmp.Or(r.StopLimitPPM, risk.DefaultStopLimit)
 	switch {
 	case !isActive:
-		return plan, plan.putInForce(ctx, node, r.Version, params.StopLimitPPM)
+		return plan, plan.putInForce(ctx, node, r.Version, params.StopLimitPPM, r.AcceptedLosses)
 	case r.Stage == risk.RulesAtSomeInstitutions:
 		return nil, problem.Errorf("version: this rule set is already in force everywhere; to return to an earlier set, use risknet rules rollback")
 	}

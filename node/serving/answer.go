@@ -90,14 +90,14 @@ func (s *Service) answer(ctx context.Context, scratch *checkScratch, request []b
 	}
 	// What may reach the hub is counted from scratch.verdict, which has no own rules.
 	final := scratch.query.FinalVerdict(&scratch.verdict)
-	if !decoded.isLookUp {
+	if !decoded.isLookUp && decoded.history == "" {
 		scratch.tally.add(decoded.payment.Phase, &scratch.verdict)
 		if final.OwnRules != "" {
 			s.metrics.ownAnswers[final.Advice].Inc()
 		}
 	}
 	isAboutPayment := !decoded.isLookUp && !decoded.payment.IsRefund
-	if isAboutPayment {
+	if isAboutPayment && decoded.history == "" {
 		s.countPayment(scratch, final.Advice)
 	}
 	response.fill(final, scratch.query.Foreign != nil)
@@ -106,6 +106,7 @@ func (s *Service) answer(ctx context.Context, scratch *checkScratch, request []b
 		response.message.OtherInstitution = foreignMessage(s.config.Institution, foreign)
 	}
 	s.recordDecision(scratch, final, response)
+	s.noteHistory(&scratch.query, &response.message)
 	if isAboutPayment {
 		s.config.Record(&scratch.caller, &scratch.query, &scratch.verdict)
 	}
@@ -135,6 +136,9 @@ func (s *Service) fillQuery(scratch *checkScratch, keys *KeyState) error {
 	q.OwnFacts, q.IsLookUp = decoded.facts.list, decoded.isLookUp
 	if q.Foreign = nil; !scratch.isServedCaller {
 		q.Foreign = &scratch.foreign // the caller is a client of another institution
+	}
+	if err := s.readHistory(scratch); err != nil {
+		return err
 	}
 	var unread unreadableSubjects
 	for i := range decoded.subjects {

@@ -37,6 +37,7 @@ type requestContent struct {
 	explain       bool
 	hasPayment    bool // the payment is not empty
 	noSubjects    bool // the caller omitted the subjects on purpose
+	history       string
 	isPast        bool // the payment is a row of a file of earlier payments
 	isLookUp      bool // the check is no payment
 }
@@ -101,6 +102,8 @@ func (q *decodedRequest) decode(data []byte) error {
 			fields.setError(q.facts.add(fields.bytes()))
 		case 10:
 			q.isLookUp = fields.varint() != 0
+		case 11:
+			q.history = fields.text()
 		default:
 			fields.failUnknownField()
 		}

@@ -7,11 +7,13 @@ import "slices"
 // Result is an authorization result or a later finding.
 type Result uint8
 
-// Approved and Declined are authorization results. All others are findings.
+// Approved, Declined and Reversed are authorization results. All others are findings.
 const (
 	None Result = iota
 	Approved
 	Declined
+	// Reversed cancels a payment before its settlement, also an approved one. It is final.
+	Reversed
 	ChargedBack
 	ConfirmedFraud
 	ConfirmedGood
@@ -19,7 +21,7 @@ const (
 	DisputeWon
 )
 
-var names = [...]string{"", "approved", "declined", "charged_back", "confirmed_fraud", "confirmed_good", "dispute_won"}
+var names = [...]string{"", "approved", "declined", "reversed", "charged_back", "confirmed_fraud", "confirmed_good", "dispute_won"}
 
 // Names returns the API names of all results.
 func Names() []string { return slices.Clone(names[1:]) }
@@ -30,8 +32,8 @@ func Parse(name string) Result { return Result(max(0, slices.Index(names[:], nam
 // String returns the API name, which is empty for None.
 func (r Result) String() string { return names[r] }
 
-// IsAuthorization reports whether r is Approved or Declined.
-func (r Result) IsAuthorization() bool { return r == Approved || r == Declined }
+// IsAuthorization reports whether r is Approved, Declined or Reversed.
+func (r Result) IsAuthorization() bool { return Approved <= r && r <= Reversed }
 
 // IsFinding reports whether r is a step of a dispute, or the result of an investigation.
 func (r Result) IsFinding() bool { return r >= ChargedBack }

@@ -56,7 +56,7 @@ func Assign[S any](candidates []*Payment[S], reported Outcome) Assignment[S] {
 // notifiedAgain returns the approved payment whose repeated notification an authorization result is about, or nil. A
 // decline of that duplicate must not undo the payment.
 func notifiedAgain[S any](candidates []*Payment[S], reported Outcome) (notified *Payment[S]) {
-	if !reported.isAuthorization() || candidates[len(candidates)-1].isOpen() {
+	if !reported.isAuthorization() || reported.Result == outcome.Reversed || candidates[len(candidates)-1].isOpen() {
 		return nil
 	}
 	newestMs := candidates[len(candidates)-1].Last().eventMs()
@@ -185,6 +185,8 @@ func isStale[S any](candidates []*Payment[S], p *Payment[S], reported Outcome) b
 				(p.Authorization() == outcome.Declined || slices.ContainsFunc(other.Outcomes, isLater))
 		}
 		return !p.IsPaid() && slices.ContainsFunc(candidates, isOriginal)
+	case outcome.Reversed: // it may be resent while a second try is under way, which it must not free
+		return slices.ContainsFunc(candidates, func(other *Payment[S]) bool { return other.hasResult(outcome.Reversed) })
 	case outcome.ChargedBack:
 		return p.Dispute() == outcome.ChargedBack && p.Finding().Result == outcome.ConfirmedGood
 	default:

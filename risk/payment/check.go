@@ -15,6 +15,8 @@ const (
 
 	// RepeatWindowMillis is how long after a payment's first check another check can repeat it.
 	RepeatWindowMillis = 24 * 60 * minuteMillis
+	// PhaseWindowMillis is the same for its first check in phase in.
+	PhaseWindowMillis = 7 * RepeatWindowMillis
 )
 
 // Check is one risk check, with the outcomes that are stored for it.
@@ -77,7 +79,7 @@ func (c *Check[S]) PaidAtMs() int64 { return cmp.Or(c.TimeMs, c.AtMs) }
 // IsRowOf reports whether c, a row of a file of past payments, is about the payment of an earlier check.
 // A row without a time matches any time.
 func (c *Check[S]) IsRowOf(earlier *Check[S]) bool {
-	if c.TimeMs != 0 && distance(c.TimeMs, earlier.PaidAtMs()) >= RepeatWindowMillis {
+	if c.TimeMs != 0 && distance(c.TimeMs, earlier.PaidAtMs()) >= RepeatWindowMillis || c.isOtherRefund(earlier) {
 		return false
 	}
 	return c.TransactionID == earlier.TransactionID && c.Amount == earlier.Amount && c.Currency == earlier.Currency &&
@@ -103,14 +105,17 @@ func (c *Check[S]) eventMs() int64 {
 // Follows reports whether the check was certainly made after an outcome.
 func (c *Check[S]) Follows(o Outcome) bool { return c.eventMs() > o.latestMs() }
 
-// isWithinDayOf compares the payment times if both checks have one, and otherwise accepts either time.
+// isWithin compares the payment times if both checks have one, and otherwise accepts either time.
 // A row of a file without a time matches any.
-func (c *Check[S]) isWithinDayOf(other *Check[S]) bool {
-	if c.IsPast && c.TimeMs == 0 || distance(c.PaidAtMs(), other.PaidAtMs()) <= RepeatWindowMillis {
+func (c *Check[S]) isWithin(millis int64, other *Check[S]) bool {
+	if c.IsPast && c.TimeMs == 0 || distance(c.PaidAtMs(), other.PaidAtMs()) <= millis {
 		return true
 	}
-	return (c.TimeMs == 0 || other.TimeMs == 0) && distance(c.AtMs, other.AtMs) <= RepeatWindowMillis
+	return (c.TimeMs == 0 || other.TimeMs == 0) && distance(c.AtMs, other.AtMs) <= millis
 }
+
+// isBlank reports whether the payer had yet to enter the amount.
+func (c *Check[S]) isBlank() bool { return c.Amount == 0 && c.Currency == "" }
 
 func (c *Check[S]) has(o Outcome) bool { return slices.Contains(c.Outcomes, o) }
 

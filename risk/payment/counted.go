@@ -35,7 +35,7 @@ type Counted struct {
 	IsPaid, HasPassed bool
 }
 
-// Counted returns how the counters have the payment, for which an approval is final. It is zero if they do not.
+// Counted returns how the counters have the payment, whose approval only a reversal undoes. It is zero if they do not.
 func (p *Payment[S]) Counted() (counted Counted) {
 	if !p.IsCounted() {
 		return counted
@@ -50,6 +50,6 @@ func (p *Payment[S]) Counted() (counted Counted) {
 	}
 	wasApproved := p.hasResult(outcome.Approved)
 	counted.HasPassed = counted.HasPassed || wasApproved
-	counted.IsPaid = wasApproved || !p.isReleased && p.Authorization() != outcome.Declined
+	counted.IsPaid = !p.hasResult(outcome.Reversed) && (wasApproved || !p.isReleased && p.Authorization() != outcome.Declined)
 	return counted
 }

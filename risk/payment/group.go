@@ -122,10 +122,11 @@ func (p *Payment[S]) fit(c *Check[S]) int {
 		return 0
 	}
 	hasAmount := p.HasAmount(c.Amount)
-	isNear := c.isWithinDayOf(first)
+	isNear := c.isWithin(RepeatWindowMillis, first)
 	switch {
 	case c.IsPayment():
-		isRepeat := p.IsCounted() && c.Currency == first.Currency && isNear && (hasAmount || p.isFirstIn(c))
+		isNextPhase := p.isFirstIn(c) && c.isWithin(PhaseWindowMillis, first)
+		isRepeat := p.IsCounted() && (c.Currency == first.Currency || isNextPhase && first.isBlank()) && (isNear && hasAmount || isNextPhase)
 		if isRepeat && !p.endedBefore(c) {
 			return rank(hasAmount)
 		}
@@ -145,10 +146,10 @@ func (p *Payment[S]) fit(c *Check[S]) int {
 
 func (p *Payment[S]) isFirstIn(c *Check[S]) bool { return c.Phase == risk.PhaseIn && !p.hasIn }
 
-// isNotifiedAgain reports whether c repeats the in of an approved payment that also had a pre. A wallet sends that
-// notification until it is acknowledged.
+// isNotifiedAgain reports whether c is the in of a payment whose pre was approved already. A wallet sends that
+// notification until it is acknowledged, and the approval may overtake even the first.
 func (p *Payment[S]) isNotifiedAgain(c *Check[S]) bool {
-	return p.hasPre && p.hasIn && c.Phase == risk.PhaseIn && c.Amount == p.secondAmount && p.endedBefore(c)
+	return p.hasPre && c.Phase == risk.PhaseIn && c.Amount == p.secondAmount && p.endedBefore(c) && !p.hasResult(outcome.Reversed)
 }
 
 func (p *Payment[S]) sharesOutcome(c *Check[S]) bool { return slices.ContainsFunc(p.Outcomes, c.has) }
@@ -164,10 +165,12 @@ func (p *Payment[S]) authorizationBefore(c *Check[S]) Outcome {
 	return Outcome{}
 }
 
-// endedBefore reports whether the payment was approved before c, which makes c a new payment.
+// endedBefore reports whether the payment was approved or reversed before c, which makes c a new payment. An in that
+// brings the amount for the first time is none.
 func (p *Payment[S]) endedBefore(c *Check[S]) bool {
 	approval := p.authorizationBefore(c)
-	if approval.Result != outcome.Approved || c.IsPast {
+	bringsAmount := approval.Result == outcome.Approved && p.isFirstIn(c) && p.Amount == 0
+	if approval.Result != outcome.Approved && approval.Result != outcome.Reversed || c.IsPast || bringsAmount {
 		return false
 	}
 	// A time that was truncated to the day or to the second does not prove that the approval came first.
@@ -177,6 +180,9 @@ func (p *Payment[S]) endedBefore(c *Check[S]) bool {
 }
 
 func (p *Payment[S]) add(c *Check[S]) {
+	if p.IsCounted() && p.First().isBlank() && c.IsPayment() {
+		p.First().Currency = c.Currency
+	}
 	if isReview := c.IsPast && p.isLive || p.isNotifiedAgain(c); c.IsPayment() && !isReview {
 		p.Checks = append(p.Checks, c)
 		p.applyAdvice(c)

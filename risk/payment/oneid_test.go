@@ -83,14 +83,19 @@ func TestLaterCheckJoinsTheLikeliestPayment(t *testing.T) {
 
 func TestRepeatEndsWithAnApprovalOrAfterADay(t *testing.T) {
 	expectGroups(t, map[string]string{
-		"pre 600, approved, in 600":                      "1 | 2",
+		"pre 600, approved, in 600":                      "1 2",
+		"pre 600, approved, in 500":                      "1 | 2",
+		"pre 600, hours 26, in 500":                      "1 2",
+		"pre 600, hours 170, in 600":                     "1 | 2",
+		"pre 0 currency=, in 600":                        "1 2",
+		"pre 600, reversed, pre 600":                     "1 | 2",
 		"pre 600, approved at=3 early=1, pre 600":        "1 | 2",
 		"pre 600, approved at=3, pre 600":                "1 2",
 		"pre 600, approved at=-5 early=1, pre 600":       "1 | 2",
 		"pre 600, approved at=-5 early=2, pre 600":       "1 2",
 		"pre 600, approved second=3, in 600":             "1 2",
 		"pre 600, approved second=3, pre 600":            "1 | 2",
-		"pre 600, approved at=3 early=1, in 600":         "1 | 2",
+		"pre 600, approved at=3 early=1, in 500":         "1 | 2",
 		"pre 600, in 600, pre 600, in 500":               "1 2 3 | 4",
 		"pre 600, in 500, pre 600, in 500":               "1 2 3 4",
 		"pre 500, in 900 deny, pre 900":                  "1 2 | 3",

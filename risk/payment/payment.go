@@ -94,15 +94,18 @@ func (p *Payment[S]) IsPaid() bool {
 	switch authorization := p.Authorization(); {
 	case authorization == outcome.Approved || p.WasChargedBack():
 		return true
-	case authorization == outcome.Declined:
+	case authorization != outcome.None:
 		return false
 	}
 	return !p.IsRefused() || p.last.IsUnenforced
 }
 
-// Authorization returns Approved, Declined or None. A retry after a decline has no result until its own
+// Authorization returns Approved, Declined, Reversed or None. A retry after a decline has no result until its own
 // is reported, and once it is approved, no decline of an earlier check changes that.
 func (p *Payment[S]) Authorization() outcome.Result {
+	if p.hasResult(outcome.Reversed) {
+		return outcome.Reversed
+	}
 	own := lastIndex(p.Outcomes, func(o Outcome) bool { return o.isAuthorization() && p.Last().has(o) })
 	if own >= 0 && p.Outcomes[own].Result == outcome.Approved {
 		return outcome.Approved
@@ -184,6 +187,14 @@ func (p *Payment[S]) FraudSinceMs() (since int64) {
 
 // WasChargedBack reports whether the payment had a chargeback, whatever followed it.
 func (p *Payment[S]) WasChargedBack() bool { return p.Dispute() != outcome.None }
+
+// ChargedBackAtMs returns the time of the first chargeback, or zero.
+func (p *Payment[S]) ChargedBackAtMs() int64 {
+	if i := slices.IndexFunc(p.Outcomes, func(o Outcome) bool { return o.Result == outcome.ChargedBack }); i >= 0 {
+		return p.Outcomes[i].AtMs
+	}
+	return 0
+}
 
 func (p *Payment[S]) hasResult(result outcome.Result) bool {
 	return slices.ContainsFunc(p.Outcomes, func(o Outcome) bool { return o.Result == result })

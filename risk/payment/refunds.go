@@ -44,7 +44,12 @@ func (p *Payment[S]) hasRefund(c *Check[S]) bool {
 }
 
 func (c *Check[S]) repeatsRefund(earlier *Check[S]) bool {
-	return earlier.Amount == c.Amount && earlier.isWithinDayOf(c)
+	return earlier.Amount == c.Amount && earlier.isWithin(RepeatWindowMillis, c) && !c.isOtherRefund(earlier)
+}
+
+// isOtherRefund reports whether two refunds have different times. An export's time need not be that of the live check.
+func (c *Check[S]) isOtherRefund(earlier *Check[S]) bool {
+	return c.IsRefund && c.IsPast == earlier.IsPast && min(c.TimeMs, earlier.TimeMs) != 0 && c.TimeMs/secondMillis != earlier.TimeMs/secondMillis
 }
 
 // Refunded returns the sum of the refunds.

@@ -2,10 +2,10 @@
 //
 // Several payments can have one transaction id: a shop keeps its order number while card after card is tried. Each of
 // them is an attempt. A check repeats an attempt of the last day if id and currency are equal, no identifier of payer
-// or payee differs, and either the amount is equal or it is the first in after a pre.
+// or payee differs, and the amount is equal. The first in after a pre may have another amount, and come a week later.
 //
-// A check that follows the approval of an attempt starts a new one, unless it repeats the in that followed a pre. A
-// wallet sends that notification until it is acknowledged.
+// A check that follows the approval of an attempt starts a new one, unless it is the in that follows a pre. A wallet
+// sends that notification until it is acknowledged.
 //
 // Only the node that answers a check or accepts an outcome works out the result. Its record has the new [Attempt], and
 // every node passes that to [Table.Put].
@@ -16,6 +16,7 @@ import "slices"
 const (
 	second = int64(1000)
 	day    = 24 * 60 * 60 * second
+	week   = 7 * day
 )
 
 // Check is a check of a payment. Times are in Unix milliseconds.
@@ -27,7 +28,8 @@ type Check struct {
 	Amount  int64
 	Parties Identifiers
 	Now     int64
-	IsIn    bool // its phase is in, and not pre
+	At      int64 // when it counts; 0 for a row without a time
+	IsIn    bool  // its phase is in, and not pre
 	// IsLater is set for a look-up or a row of a file, which can be about an approved payment.
 	IsLater bool
 }
@@ -60,8 +62,9 @@ const (
 	Usual                          // the newest check has passed
 	Sign                           // it suggests a stolen card
 	Converted                      // it comes from the files of such a release
+	Reversed                       // it has ended like an approved one, but counts as not paid
 
-	lasting  = hasIn | hasPre | Approved | settled | Passed | Stopped
+	lasting  = hasIn | hasPre | Approved | settled | Passed | Stopped | Reversed
 	flagBits = 16
 )
 
@@ -98,13 +101,36 @@ func (a *Attempt) Amount() int64 {
 	return a.Amounts[0]
 }
 
-func (a *Attempt) isOfLastDay(now int64) bool { return max(now-a.FirstAt(), a.FirstAt()-now) <= day }
+func (a *Attempt) awaitsIn() bool { return a.Has(hasPre) && !a.Has(hasIn|Reversed) }
+
+// life returns for how long after its first check the attempt can be repeated.
+func (a *Attempt) life() int64 {
+	if a.awaitsIn() {
+		return week
+	}
+	if int64(a.Age) > day { // a late in has its own retries and outcome
+		return min(int64(a.Age), week) + day
+	}
+	return day
+}
+
+// IsAliveAt reports whether the attempt can be repeated at a time.
+func (a *Attempt) IsAliveAt(now int64) bool { return max(now-a.FirstAt(), a.FirstAt()-now) <= a.life() }
+
+// isNear reports whether a check's time fits the attempt. Rows that are loaded together may be months apart.
+func (a *Attempt) isNear(c *Check) bool {
+	window := day
+	if c.IsIn && (a.awaitsIn() || a.life() > day) {
+		window = week
+	}
+	return c.At == 0 && c.IsLater || max(c.At-a.At(), a.At()-c.At) <= window+second
+}
 
 func (a *Attempt) hasAmount(amount int64) bool { return slices.Contains(a.Amounts[:], amount) }
 
-// isNotifiedAgain reports whether a check repeats the in of an approved attempt that also had a pre.
+// isNotifiedAgain reports whether a check is the in of an attempt whose pre was approved already.
 func (a *Attempt) isNotifiedAgain(c *Check) bool {
-	return a.Has(hasPre) && a.Has(hasIn) && a.Has(Approved) && c.IsIn && c.Amount == a.Amounts[1]
+	return a.Has(hasPre) && a.Has(Approved) && !a.Has(Reversed) && c.IsIn && c.Amount == a.Amounts[1]
 }
 
 // IsSettledFor reports whether a check that repeats the attempt changes nothing for the subjects that have counted it.
@@ -173,6 +199,9 @@ func (a *Attempt) End(c *Check, isApproved bool, now int64) {
 	a.set(Refused, !a.Has(Approved))
 	a.set(settled, true)
 }
+
+// Reverse follows End for an attempt that was reversed.
+func (a *Attempt) Reverse() { a.set(Reversed, true) }
 
 // join adds another version of the attempt. The order of the versions makes no difference.
 func (a *Attempt) join(other Attempt) {

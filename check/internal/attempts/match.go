@@ -6,7 +6,7 @@ func (a *Attempt) fit(c *Check) int {
 	switch {
 	case a.Has(Approved) && !c.IsLater && a.isNotifiedAgain(c):
 		return 1 // any open attempt fits better
-	case a.Has(Approved) && !c.IsLater:
+	case a.Has(Approved) && !c.IsLater && !(c.IsIn && a.awaitsIn() && a.Amount() == 0):
 		return 0
 	case a.hasAmount(c.Amount):
 		fit = 4
@@ -26,12 +26,18 @@ type match struct {
 	repeated  *Attempt // nil if the check starts a new attempt
 	approved  *Attempt // the newest approved one with the same parties; may be nil
 	hasOthers bool     // the order has attempts at this payee
+	// hasNamesake is set if a payment of another day has the check's hash, like an earlier instalment.
+	hasNamesake bool
 }
 
 func matchAll(list []Attempt, c *Check, now int64) (m match) {
 	for i := range list {
-		if list[i].isOfLastDay(now) && list[i].isOfLastDay(c.Now) {
-			m.add(&list[i], c)
+		switch a := &list[i]; {
+		case !a.IsAliveAt(now) || !a.IsAliveAt(c.Now):
+		case a.isNear(c):
+			m.add(a, c)
+		case a.Hash == c.Hash:
+			m.hasNamesake = true
 		}
 	}
 	return m
@@ -68,6 +74,9 @@ func (m *match) identify(c *Check) (earlier Attempt) {
 	if m.repeated != nil {
 		c.Hash = m.repeated.Hash
 		return *m.repeated
+	}
+	if m.hasNamesake {
+		c.Hash = MixHashes(c.Hash, uint64(c.At/day))
 	}
 	if m.hasOthers {
 		c.Hash = MixHashes(c.Hash, c.Parties.hash())

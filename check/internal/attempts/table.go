@@ -19,7 +19,7 @@ const (
 	maxPerOrder = 64
 )
 
-// Table holds the attempts of the last day, by order. If it is full, it drops the oldest. It is safe for concurrent use.
+// Table holds the attempts that can be repeated, by order. If it is full, it drops the oldest. It is safe for concurrent use.
 type Table struct {
 	shards    [checkpoint.Shards]shard
 	maxOrders int // of a shard
@@ -78,7 +78,7 @@ func (t *Table) Put(order uint64, a *Attempt, now int64) {
 	defer sh.mu.Unlock()
 	list := sh.orders.Get(order)
 	for i := range list {
-		if list[i].Hash == a.Hash && list[i].isOfLastDay(a.FirstAt()) {
+		if list[i].Hash == a.Hash && list[i].IsAliveAt(a.FirstAt()) {
 			list[i].join(*a)
 			return
 		}
@@ -91,13 +91,13 @@ func (t *Table) Put(order uint64, a *Attempt, now int64) {
 	if list == nil && sh.orders.Keys() >= t.maxOrders {
 		sh.dropQuarter(now)
 	}
-	list = sh.orders.Extend(order, 1, pruneBefore(now-day))
+	list = sh.orders.Extend(order, 1, pruneAt(now))
 	list[len(list)-1] = *a
 }
 
-func pruneBefore(start int64) lists.Pruner[Attempt] {
+func pruneAt(now int64) lists.Pruner[Attempt] {
 	return func(_ uint64, list []Attempt) []Attempt {
-		return slices.DeleteFunc(list, func(a Attempt) bool { return a.FirstAt() < start })
+		return slices.DeleteFunc(list, func(a Attempt) bool { return now-a.FirstAt() > a.life() })
 	}
 }
 
@@ -115,15 +115,15 @@ func (sh *shard) dropQuarter(now int64) {
 		sh.lostUntil = min(now, times[len(times)/4])
 	}
 	sh.orders.Prune(func(_ uint64, list []Attempt) []Attempt {
-		return slices.DeleteFunc(list, func(a Attempt) bool { return a.FirstAt() <= sh.lostUntil || !a.isOfLastDay(now) })
+		return slices.DeleteFunc(list, func(a Attempt) bool { return a.FirstAt() <= sh.lostUntil || !a.IsAliveAt(now) })
 	})
 }
 
-// Sweep deletes the attempts that are over a day old.
+// Sweep deletes the attempts that can no longer be repeated.
 func (t *Table) Sweep(now int64) {
 	for i := range t.shards {
 		sh := t.lock(uint64(i))
-		sh.orders.Prune(pruneBefore(now - day))
+		sh.orders.Prune(pruneAt(now))
 		sh.mu.Unlock()
 	}
 }

@@ -14,6 +14,7 @@
 //   - links.go: a subject's key under the previous token key.
 //   - recent.go: what each payment of the last day has contributed to each subject. So nodes that get the same events
 //     in different orders agree (state.go).
+//   - periods.go: the times from which the store has payments, so that a row is not loaded twice.
 //   - lost.go: upper bounds for the subjects that were evicted.
 //
 // Shards are saved one after another while checks go on, so each names its own positions in the log (file.go).

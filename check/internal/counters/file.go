@@ -1,10 +1,12 @@
 package counters
 
 import (
+	"cmp"
 	"encoding/json"
 	"io"
 	"maps"
 	"math"
+	"slices"
 
 	"github.com/risknet/risknet/check/countlog"
 	"github.com/risknet/risknet/check/internal/checkpoint"
@@ -22,6 +24,8 @@ type header struct {
 	LostUntil   int64
 	IsConverted bool
 	Old         oldLoss
+	LiveSince   int64 // v0.10.0 had only Since
+	Loads       []load
 }
 
 // Begin says that a store which is not in use yet has the records before some positions.
@@ -51,6 +55,9 @@ func (s *Store) Write(w io.Writer, note any, pause func(func(countlog.Positions)
 	s.guestsMu.RLock()
 	h.Since, h.Guests = s.since.Load(), maps.Clone(s.guests)
 	s.guestsMu.RUnlock()
+	s.periods.mu.Lock()
+	h.LiveSince, h.Loads = s.periods.liveSince.Load(), slices.Clone(s.periods.loads)
+	s.periods.mu.Unlock()
 	if h.Note, err = json.Marshal(note); err != nil {
 		return nil, err
 	}
@@ -93,6 +100,8 @@ func Load(r io.Reader, note any) (*Store, error) {
 	}
 	s.positions, s.from, s.isConverted, s.old = h.Positions, h.From, h.IsConverted, h.Old
 	s.since.Store(h.Since)
+	s.periods.liveSince.Store(cmp.Or(h.LiveSince, h.Since))
+	s.periods.loads = h.Loads
 	s.lostUntil.Store(h.LostUntil)
 	maps.Copy(s.guests, h.Guests)
 	return s, nil

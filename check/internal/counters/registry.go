@@ -31,12 +31,19 @@ type Counter struct {
 	// HasGap says that the log has lacked records that the store needed.
 	HasGap atomic.Bool
 
-	store atomic.Pointer[Store]
-	stage atomic.Int32
+	declared atomic.Pointer[rules.Counter]
+	store    atomic.Pointer[Store]
+	stage    atomic.Int32
 }
 
 // Store returns the contents, or nil while the counter does not count.
 func (c *Counter) Store() *Store { return c.store.Load() }
+
+// Declared returns the definition in the newest set. Its own facts may have other words than at first.
+func (c *Counter) Declared() *rules.Counter { return cmp.Or(c.declared.Load(), c.Counter) }
+
+// Redeclare sets that definition.
+func (c *Counter) Redeclare(definition *rules.Counter) { c.declared.Store(definition) }
 
 // Stage returns the stage.
 func (c *Counter) Stage() Stage { return Stage(c.stage.Load()) }

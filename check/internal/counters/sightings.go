@@ -95,11 +95,17 @@ func (s *Store) addSighting(sh *shard, e *Event, old, next *entry) {
 		return
 	}
 	next.setState(next.state() | sighted | e.State&Names)
-	list := sh.sightings.Get(e.Subject)
-	if i, isKnown := findSighting(list, s.sightedParty(e, old)); isKnown && wasSighted {
-		list[i].remove(toSeconds(old.at))
+	if wasSighted {
+		s.removeSighting(sh, e, old)
 	}
 	sh.sight(e.Subject, s.partyOf(e.Party), next.at, s.expiry(e.clock()))
+}
+
+func (s *Store) removeSighting(sh *shard, e *Event, old *entry) {
+	list := sh.sightings.Get(e.Subject)
+	if i, isKnown := findSighting(list, s.sightedParty(e, old)); isKnown {
+		list[i].remove(toSeconds(old.at))
+	}
 }
 
 // sightedParty returns the identifier with which an entry was added.

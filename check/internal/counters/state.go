@@ -22,7 +22,7 @@ const (
 	IsRow          // it is a row of a file, which counts at its own time
 	IsSettled      // it changes nothing for a subject that has the payment; an entry has had no other event
 	IsFirst        // its node took it for the payment's first check
-	IsFinding      // it outweighs all checks
+	IsFinding      // it outweighs all checks, and an approval
 	IsOnlySighting // it adds only its distinct identifier
 
 	Moves   // the payment counts at the time of this later check
@@ -30,6 +30,9 @@ const (
 	Usual   // its amount belongs to the habit
 	Sign    // it suggests a stolen card
 	Names   // the distinct identifier is that of the party itself, and not of a device that stands for it
+
+	// Only entries have these, so they share their bits with parts that only events have.
+	tentative, refuted = IsRow, IsOnlySighting // see Event.IsTentative
 
 	lasting = Qualifies | Passed | Stopped | Approved | Moves
 	verdict = Released | Usual | Sign | IsFirst | IsFinding // an entry has these from its weightiest event
@@ -41,14 +44,14 @@ func (s State) Has(parts State) bool { return s&parts != 0 }
 // countsIn reports whether a payment in this state belongs in a counter.
 func (s State) countsIn(only rules.Only) bool {
 	switch {
-	case !s.Has(Qualifies):
+	case !s.Has(Qualifies) && (!s.Has(tentative) || s.Has(refuted)):
 		return false
 	case only == rules.Passed:
 		return s.Has(Passed | Approved)
 	case only == rules.Stopped:
 		return s.Has(Stopped)
 	case only == rules.Paid, only == rules.Fraudulent:
-		return s.Has(Approved) || !s.Has(Released)
+		return !s.Has(Released) || s.Has(Approved) && !s.Has(IsFinding)
 	case only == rules.Usual:
 		return s.Has(Usual)
 	case only == rules.Suspicious:
@@ -103,6 +106,9 @@ type Event struct {
 	Currency uint16
 
 	ReadsOnlyDistinct bool
+	// IsTentative is set for a pre that meets the counter's condition while it lacks a field of it. That holds unless an in
+	// of the payment fails the condition, which Refutes says.
+	IsTentative, Refutes bool
 	// Party is the hash of the identifier for distinct, or 0. With Names, StandIn is the one that it may replace.
 	Party, StandIn uint64
 }
@@ -158,16 +164,22 @@ func (e *Event) assumed() entry {
 // repetition makes a difference. The node that has written an event has worked out all that depends on earlier ones.
 func (old entry) after(e *Event, only rules.Only) entry {
 	was, is := old.state(), e.State&(lasting|verdict|IsOutcome|IsSettled)
+	if e.IsTentative {
+		is = is&^Qualifies | tentative
+	} else if e.Refutes {
+		is |= refuted
+	}
+	const conditions = Qualifies | tentative | refuted
 	next := entry{tag: e.id() << stateBits, seen: e.Seen, at: e.At, amount: e.Amount}
 	switch {
 	case old.tag == 0, was.Has(IsSettled) && !is.Has(IsSettled):
-		next.setState(is | was&(Qualifies|sighted|Names))
+		next.setState(is | was&(conditions|sighted|Names))
 		return next
 	case is.Has(IsSettled) && !was.Has(IsSettled):
-		old.setState(was | is&Qualifies)
+		old.setState(was | is&conditions)
 		return old
 	}
-	state := (was|is)&(lasting|sighted|Names) | was&is&(IsOutcome|IsSettled) | is&verdict
+	state := (was|is)&(lasting|conditions|sighted|Names) | was&is&(IsOutcome|IsSettled) | is&verdict
 	order := cmp.Or(cmp.Compare(is.weight(only), was.weight(only)), cmp.Compare(e.Seen, old.seen),
 		cmp.Compare(was&verdict, is&verdict), cmp.Compare(e.Amount, old.amount))
 	if order < 0 {

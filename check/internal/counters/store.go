@@ -36,6 +36,8 @@ type Store struct {
 
 	guestsMu sync.RWMutex
 	guests   map[uint64]int64 // like since
+
+	periods periods
 }
 
 type shard struct {
@@ -63,6 +65,7 @@ func NewStore(shape rules.CounterShape) *Store {
 		sh.recent.memory, sh.tiles.Memory, sh.sightings.Memory, sh.totals.Memory, sh.habits.Memory = entries, heads, heads, heads, heads
 	}
 	s.since.Store(math.MaxInt64)
+	s.periods.liveSince.Store(math.MaxInt64)
 	s.TrustUntil(math.MaxInt64)
 	return s
 }
@@ -191,6 +194,10 @@ func (s *Store) Apply(e *Event) {
 	if isSame = isSame || e.State.Has(IsOnlySighting); didCount && !isSame {
 		s.remove(sh, e, &old)
 	}
+	if didCount && !counts && old.state().Has(sighted) && s.shape.HasDistinct {
+		s.removeSighting(sh, e, &old)
+		next.setState(next.state() &^ sighted)
+	}
 	if counts && !isSame {
 		s.add(sh, e, &next)
 	}
@@ -249,7 +256,12 @@ func (s *Store) remove(sh *shard, e *Event, p *entry) {
 	case s.shape.Only == rules.Usual:
 		findHabit(sh.habits.Get(e.Subject), e.Currency).remove(p.amount)
 	case s.hasTotals:
-		findTotal(sh.totals.Get(e.Subject), periodOf(&s.shape.Window, p.at), e.Currency).remove(p.amount)
+		list, period := sh.totals.Get(e.Subject), periodOf(&s.shape.Window, p.at)
+		t := findTotal(list, period, 0) // a pre without an amount may have lacked the currency too
+		if p.amount != 0 || t == nil || t.count == 0 {
+			t = findTotal(list, period, e.Currency)
+		}
+		t.remove(p.amount)
 	default:
 		sh.tilesOf(e.Subject).remove(p, e.Currency)
 	}

@@ -130,7 +130,7 @@ func (l tileList) all() iter.Seq2[[]word, tile] {
 func (l tileList) find(e *entry, currency uint16) (words []word, found tile) {
 	nearest := maxLead
 	for packed, t := range l.all() {
-		if t.currency != currency || t.sum < e.amount || t.count == 1 && t.sum != e.amount {
+		if t.currency != currency && e.amount != 0 || t.sum < e.amount || t.count == 1 && t.sum != e.amount {
 			continue
 		}
 		distance := max(0, t.first()-e.at, e.at-t.last)

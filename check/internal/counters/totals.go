@@ -56,10 +56,11 @@ func readTotals(list []total, period, currency uint16, own *entry, into *rules.R
 		if t.period != period {
 			continue
 		}
+		if own != nil && (t.currency == currency || own.amount == 0 && t.count > 0) { // it may have lacked the currency too
+			t.remove(own.amount)
+			own = nil
+		}
 		if t.currency == currency {
-			if own != nil {
-				t.remove(own.amount)
-			}
 			into.Amount = t.sum
 		}
 		into.Count += int64(t.count)

@@ -117,7 +117,7 @@ func (h *Handlers) showDecision(pc *web.Page, formErr error) error {
 		Node:             decision.Node,
 		Note:             strings.TrimSpace(pc.PostForm.Get("note")),
 		Error:            pc.ExplainError(formErr),
-		Results:          []string{"confirmed_fraud", "confirmed_good", "charged_back", "dispute_won", "approved", "declined"},
+		Results:          []string{"confirmed_fraud", "confirmed_good", "charged_back", "dispute_won", "approved", "declined", "reversed"},
 		IdentityRecorded: pc.URL.Query().Has("identified"),
 	}
 	page.addHeader(pc, decision)

@@ -179,7 +179,7 @@ func breakdownOf(pc *web.Page, tallies []*apiv1.PaymentTally, query url.Values) 
 	for advice := risk.Allow; advice.Valid(); advice++ {
 		add(pc.TermLabel(advice.String()), "", sumOf(tallies, func(t *apiv1.PaymentTally) bool { return t.Advice == advice.String() }))
 	}
-	for _, result := range []string{"confirmed_fraud", "charged_back", "confirmed_good", "approved", "declined"} {
+	for _, result := range []string{"confirmed_fraud", "charged_back", "confirmed_good", "approved", "declined", "reversed"} {
 		link := web.URL("decisions", url.Values{"subject": query["subject"], "all": query["all"], "per": query["per"], "outcome": {result}})
 		add(pc.TermLabel(result), link, sumOf(tallies, func(t *apiv1.PaymentTally) bool { return t.Outcome == result }))
 	}

@@ -52,6 +52,7 @@ var generalWordsInChinese = map[string]string{
 	"none":                  "未登记",
 	"approved":              "已批准",
 	"declined":              "已拒绝",
+	"reversed":              "已冲正",
 	"charged_back":          "拒付",
 	"dispute_won":           "抗辩成功",
 	"confirmed_fraud":       "确认欺诈",

@@ -9,6 +9,7 @@ import (
 	"sort"
 	"time"
 
+	"github.com/risknet/risknet/client/listfile"
 	"github.com/risknet/risknet/jobs/scorecard"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/risk/payment"
@@ -47,8 +48,10 @@ type Payment struct {
 	Scenario  uint8 // how a simulated fraud was done
 	IsAtPlace bool  // the payee is a terminal or a shop, and no online merchant
 
-	steps      steps  // of the rows that were merged into this one
-	details    uint32 // index in History.details
+	WasChargedBack bool
+
+	steps      listfile.Steps // of the rows that were merged into this one
+	details    uint32         // index in History.details
 	idLength   uint16
 	extraCount uint16
 	idStart    int // in History.transactionIDs

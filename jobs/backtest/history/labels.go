@@ -8,7 +8,6 @@ import (
 	"github.com/risknet/risknet/client/listfile"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/jobs/scorecard"
-	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/risk/mask"
 	"github.com/risknet/risknet/risk/outcome"
 )
@@ -16,7 +15,7 @@ import (
 // label is a row's cell in the column fraud or result. The zero value stands for an empty cell.
 type label struct {
 	result outcome.Result
-	step   steps
+	step   listfile.Steps
 	// isChargeback is set for a fraud that is only a chargeback, by its word or by its column's title.
 	isChargeback bool
 }
@@ -73,9 +72,9 @@ func parseLabel(column listfile.Column, text string) (label, error) {
 	if column.PaymentResult(text) == "unpaid" {
 		name = "unpaid"
 	}
-	l := label{result: outcome.Parse(name), step: stepOf(name, text)}
+	l := label{result: outcome.Parse(name), step: listfile.StepOf(name, text)}
 	switch {
-	case name == "refunded" || l.step == stepDispute && name == "" || l.step == stepWon:
+	case name == "refunded" || l.step == listfile.StepDispute && name == "" || l.step == listfile.StepWon:
 		l.result = outcome.Approved
 	case name == "unpaid":
 		l.result = outcome.Declined
@@ -84,49 +83,6 @@ func parseLabel(column listfile.Column, text string) (label, error) {
 	}
 	l.isChargeback = l.result == outcome.ChargedBack || l.result.IsFraud() && chargebackTitle.MatchString(column.Name)
 	return l, nil
-}
-
-// steps is a set of events in a payment's life. Some reports have a row for each.
-type steps uint16
-
-const (
-	stepAuthorised steps = 1 << iota
-	stepCaptured
-	stepSettled
-	stepRefunded
-	stepFraud
-	stepChargeback
-	stepWon
-	stepDispute // any further step of a dispute
-	// stepBooking is a fraud that is booked with a negative amount. Its row is never a payment.
-	stepBooking
-
-	// paymentSteps come in this order. The other steps may come in any order.
-	paymentSteps = stepAuthorised | stepCaptured | stepSettled
-)
-
-// stepOf returns the step of a label, given its canonical name and its text.
-func stepOf(name, text string) steps {
-	switch word := strings.ReplaceAll(risk.FoldWord(text), "_", ""); {
-	case word == "authorised" || word == "authorized" || word == "approved":
-		return stepAuthorised
-	case word == "captured" || word == "sentforsettle":
-		return stepCaptured
-	case word == "secondchargeback" || listfile.IsOpenDispute(text):
-		return stepDispute
-	}
-	return stepsByResult[name]
-}
-
-var stepsByResult = map[string]steps{"approved": stepSettled, "refunded": stepRefunded, "confirmed_fraud": stepFraud, "charged_back": stepChargeback, "dispute_won": stepWon}
-
-// canFollow reports whether s is a further step of a payment that has had the earlier steps. A step that
-// comes again begins a new payment, such as the next month of a subscription.
-func (s steps) canFollow(earlier steps) bool {
-	if s&paymentSteps != 0 {
-		return earlier&paymentSteps != 0 && earlier&paymentSteps < s
-	}
-	return s == stepDispute || s == stepWon || s != 0 && earlier&s == 0
 }
 
 func parseOldDecision(text string) (scorecard.OldDecision, error) {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/risknet/risknet/client/listfile"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -15,7 +16,7 @@ type parties struct{ payer, payee ID }
 // attachLaterEvents gives each booked fraud to its payment, and moves each row that refunds an earlier one to
 // h.Refunds. The rows have one transaction id, and are in the order of time. It returns the remaining rows.
 func (h *History) attachLaterEvents(checks []*rowCheck) []*rowCheck {
-	isLaterEvent := func(c *rowCheck) bool { return c.Source.steps&(stepBooking|stepRefunded) != 0 }
+	isLaterEvent := func(c *rowCheck) bool { return c.Source.steps&(listfile.StepBooking|listfile.StepRefunded) != 0 }
 	if !slices.ContainsFunc(checks, isLaterEvent) {
 		return checks
 	}
@@ -29,12 +30,12 @@ func (h *History) attachLaterEvents(checks []*rowCheck) []*rowCheck {
 			paid = last.Source
 		}
 		switch {
-		case row.steps == stepBooking:
+		case row.steps == listfile.StepBooking:
 			if paid != nil && c.TransactionID != "" {
 				paid.markAsFraud(row)
 				row.At = removed
 			}
-		case row.steps == stepRefunded && paid != nil && paid.steps != stepRefunded && paid.At < row.At && row.Amount <= paid.Amount:
+		case row.steps == listfile.StepRefunded && paid != nil && paid.steps != listfile.StepRefunded && paid.At < row.At && row.Amount <= paid.Amount:
 			h.Refunds = append(h.Refunds, h.asRefund(*row))
 			row.At = removed
 		default:
@@ -49,7 +50,7 @@ func (h *History) attachLaterEvents(checks []*rowCheck) []*rowCheck {
 
 // markAsFraud applies a booking, whose time is when the fraud became known.
 func (p *Payment) markAsFraud(booking *Payment) {
-	if !p.IsFraud() {
+	if p.WasChargedBack = true; !p.IsFraud() {
 		p.Label, p.ReportedAt = booking.Label, cmp.Or(booking.ReportedAt, booking.At)
 	}
 }

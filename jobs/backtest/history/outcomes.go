@@ -16,6 +16,7 @@ import (
 
 // outcomeRow is what the tables of outcomes say about one transaction id, whatever the order of their rows.
 type outcomeRow struct {
+	hasChargeback bool
 	// These are the times of the latest row of each kind, or 0 for rows without a time.
 	fraudAt, goodAt, authorizationAt      int64
 	reportedAt                            int64 // of the first fraud; 0 if no row says
@@ -141,7 +142,7 @@ func (o *outcomeRow) add(result outcome.Result, at, reportedAt int64) error {
 	switch {
 	case result.IsFraud():
 		o.hasFraud, o.fraudAt = true, max(o.fraudAt, at)
-		o.isConfirmed = o.isConfirmed || result == outcome.ConfirmedFraud
+		o.isConfirmed, o.hasChargeback = o.isConfirmed || result == outcome.ConfirmedFraud, o.hasChargeback || result == outcome.ChargedBack
 		if reportedAt != 0 && (o.reportedAt == 0 || reportedAt < o.reportedAt) {
 			o.reportedAt = reportedAt
 		}
@@ -162,13 +163,14 @@ func (o *outcomeRow) add(result outcome.Result, at, reportedAt int64) error {
 // report, and holds unless a later row clears it.
 func (o *outcomeRow) applyTo(p *Payment) {
 	o.payments++
+	p.WasChargedBack = p.WasChargedBack || o.hasChargeback
 	isWon := o.isWon && !o.isConfirmed && o.wonAt >= o.fraudAt
 	switch {
 	case o.hasFraud && !isWon && (!o.hasGood || o.fraudAt > o.goodAt):
 		p.Label, p.ReportedAt = scorecard.Fraud, cmp.Or(o.reportedAt, p.ReportedAt)
 	case o.hasGood:
 		p.Label = scorecard.Good
-	case isWon && p.steps&stepFraud == 0:
+	case isWon && p.steps&listfile.StepFraud == 0:
 		p.Label = scorecard.LabelOf(outcome.Approved)
 	case !p.IsFraud():
 		p.Label = scorecard.LabelOf(o.authorization)

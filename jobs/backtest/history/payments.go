@@ -138,7 +138,7 @@ func (t *paymentTable) readRow(row *listfile.Row) error {
 		return err
 	}
 	l, labelErr := t.labels.read(row.Cells)
-	if isMarked || amount.isRefund || l.step == stepRefunded && amount.minor == 0 && !amount.isMissing {
+	if isMarked || amount.isRefund || l.step == listfile.StepRefunded && amount.minor == 0 && !amount.isMissing {
 		return t.readReversal(row, amount, details, l)
 	}
 	p := Payment{Amount: amount.minor, Line: uint32(row.Line), File: t.file}
@@ -216,9 +216,9 @@ func (t *paymentTable) readTimes(p *Payment, cells []string) error {
 
 func (t *paymentTable) readLabels(p *Payment, l label, cells []string) (err error) {
 	if l.result == outcome.None && p.ReportedAt != 0 { // only a fraud is reported
-		l = label{result: outcome.ConfirmedFraud, step: stepFraud, isChargeback: true}
+		l = label{result: outcome.ConfirmedFraud, step: listfile.StepFraud, isChargeback: true}
 	}
-	p.Label, p.steps = unlabelled, l.step
+	p.Label, p.steps, p.WasChargedBack = unlabelled, l.step, l.isChargeback
 	if l.result != outcome.None {
 		p.Label = scorecard.LabelOf(l.result)
 		t.remarks.HasLabels = true

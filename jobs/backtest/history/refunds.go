@@ -49,7 +49,7 @@ func (t *paymentTable) addBooking(p Payment, cells []string, details *details, l
 	if p.ReportedAt, err = parseReportTime(firstFilled(cells, t.reported), t.zone); err != nil {
 		return err
 	}
-	p.Label, p.steps = scorecard.Fraud, stepBooking
+	p.Label, p.steps = scorecard.Fraud, listfile.StepBooking
 	t.remarks.HasLabels = true
 	t.remarks.HasChargebacks = t.remarks.HasChargebacks || l.isChargeback
 	return t.addReversal(p, details.Payment, cells)

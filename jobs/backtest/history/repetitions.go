@@ -6,6 +6,7 @@ import (
 	"hash/maphash"
 	"slices"
 
+	"github.com/risknet/risknet/client/listfile"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/risk/outcome"
 	"github.com/risknet/risknet/risk/payment"
@@ -37,7 +38,7 @@ func (h *History) mergeRepetitions(remarks *Remarks) {
 	remarks.Repetitions = before - len(h.Payments) - len(h.Refunds)
 
 	withBookings := len(h.Payments)
-	h.Payments = slices.DeleteFunc(h.Payments, func(p Payment) bool { return p.steps == stepBooking })
+	h.Payments = slices.DeleteFunc(h.Payments, func(p Payment) bool { return p.steps == listfile.StepBooking })
 	remarks.UnmatchedOutcomes += withBookings - len(h.Payments)
 }
 
@@ -91,8 +92,10 @@ func mergeRefunds(checks []*rowCheck) {
 		c.Phase = risk.PhaseIn
 	}
 	for _, group := range payment.Group(checks) {
-		for _, repeat := range group.Checks[1:] {
-			repeat.Source.At = removed
+		for i, repeat := range group.Checks[1:] {
+			if repeat.AtMs == group.Checks[i].AtMs { // an order may have several equal refunds
+				repeat.Source.At = removed
+			}
 		}
 	}
 }
@@ -121,7 +124,7 @@ func (h *History) mergePayments(checks []*rowCheck) {
 		firstStep := group.First().Source.steps
 		p := h.mergeGroup(group)
 		key := charge{group.Payer(), p.Payee, h.Currency(p), p.Amount}
-		if earlier := newest[key]; earlier != nil && firstStep.canFollow(earlier.steps) && p.At-earlier.At > payment.RepeatWindowMillis {
+		if earlier := newest[key]; earlier != nil && firstStep.CanFollow(earlier.steps) && p.At-earlier.At > payment.RepeatWindowMillis {
 			earlier.absorb(p)
 			continue
 		}
@@ -204,12 +207,12 @@ func (p *Payment) absorb(later *Payment) {
 		}
 	}
 	switch {
-	case p.Label == unlabelled, later.steps&stepWon != 0 && p.steps&stepFraud == 0 && p.IsFraud():
+	case p.Label == unlabelled, later.steps&listfile.StepWon != 0 && p.steps&listfile.StepFraud == 0 && p.IsFraud():
 		p.Label = later.Label
 	case later.Label != unlabelled:
 		p.Label = max(p.Label, later.Label)
 	}
 	p.Old = cmp.Or(later.Old, p.Old)
-	p.steps |= later.steps
+	p.steps, p.WasChargedBack = p.steps|later.steps, p.WasChargedBack || later.WasChargedBack
 	later.At = removed
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/jobs/backtest/history"
 	"github.com/risknet/risknet/jobs/scorecard"
 	"github.com/risknet/risknet/risk"
@@ -192,6 +193,8 @@ func (s *pass) awaitOutcome(n *network, m *member, p *history.Payment, v *risk.V
 	}
 	if p.Label == scorecard.Neither {
 		n.recordDecline(m, v, &s.neededFacts)
+	} else if !checked.hasPassed && !s.history.IsSimulated && !isRefused(v, p.Amount) { // the payer has passed the step-up
+		m.checker.Correct(&m.query, v.Advice, check.Approved)
 	}
 	switch {
 	case p.Label == scorecard.Good && !checked.hasPassed && !s.history.IsSimulated: // its label teaches the habit

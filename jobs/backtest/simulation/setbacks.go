@@ -22,12 +22,15 @@ func (n *network) recordDecline(m *member, v *risk.Verdict, needed *rules.Needed
 
 // countFraud tells m's node that a payment has proved to be a fraud.
 func (n *network) countFraud(m *member, fraud checkedPayment) {
-	q := &check.Query{Now: time.UnixMilli(fraud.knownAt), Payment: n.history.Details(fraud.Payment)}
+	q := &check.Query{Now: time.UnixMilli(fraud.knownAt), Payment: n.history.Details(fraud.Payment), OwnFacts: n.history.AppendFacts(nil, fraud.Payment)}
 	n.history.Subjects(fraud.Payment, func(role risk.Role, id history.ID) {
 		lookup := n.token(id)
 		q.Subjects = append(q.Subjects, check.Subject{Kind: lookup.Kind, Role: role, Asked: []risk.TokenLookup{lookup}, IsName: n.history.Identifiers[id].IsName})
 	})
 	m.checker.CountReport(q, check.Report{Setback: rules.Fraud, ID: n.nextReportID(), At: fraud.knownAt})
+	if fraud.WasChargedBack {
+		m.checker.CountReport(q, check.Report{Setback: rules.Chargeback, ID: n.nextReportID(), At: fraud.knownAt})
+	}
 }
 
 func (n *network) nextReportID() string {

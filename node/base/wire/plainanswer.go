@@ -18,7 +18,7 @@ func isPlain(m *apiv1.CheckResponse) bool {
 	return !m.Listed && !m.Stale && !m.Unenforced && !m.WithoutOwnRules && m.OtherInstitution == nil && m.LimitAmount == nil &&
 		m.Reporters|m.ErrorCode == 0 && m.RetryAfterMs|m.SettlementUntilMs == 0 &&
 		len(m.Reasons)|len(m.Shadow)|len(m.Trace)|len(m.Weights)|len(m.BrakedRules) == 0 &&
-		len(m.Error)|len(m.Settlement)|len(m.PayerWarning)|len(m.PayerWarningZh)|len(m.OwnRules)|len(m.NetworkAdvice) == 0 &&
+		len(m.Error)|len(m.Settlement)|len(m.PayerWarning)|len(m.PayerWarningZh)|len(m.OwnRules)|len(m.NetworkAdvice)|len(m.HistoryNote) == 0 &&
 		len(m.Advice)+len(m.RulesHash)+len(m.Root)+len(m.DecisionId)+len(m.ResponseCode) <= maxPlainText &&
 		len(m.ProtoReflect().GetUnknown()) == 0
 }

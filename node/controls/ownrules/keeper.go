@@ -31,6 +31,8 @@ type Dependencies struct {
 	CopyPayers func() *brake.Payers
 	// Fills describes the counters that rules wait for. It may be nil.
 	Fills func() *apiv1.CounterFills
+	// Loss, if not nil, returns the period that a changed counter would lack; see fills.Keeper.Loss.
+	Loss func(ctx context.Context, r rules.Replacement, factsSince int64) (from, until int64, err error)
 }
 
 // Keeper serves the own rule set.

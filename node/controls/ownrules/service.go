@@ -59,6 +59,9 @@ func (k *Keeper) ChangeOwnRules(ctx context.Context, req *apiv1.ChangeOwnRulesRe
 	if err != nil {
 		return nil, err
 	}
+	if err := k.refuseLosses(ctx, call, program); err != nil {
+		return nil, err
+	}
 	siblings, err := k.Siblings()
 	if err != nil {
 		return nil, err

@@ -14,6 +14,7 @@
 //   - files.go: saves them. A save writes a whole counter, so a large one is saved rarely, and relies on the replay.
 //   - upgrade.go: converts the files of v0.10.0 and earlier
 //   - restore.go: puts the counters into a backup, and takes them from one
+//   - edits.go: keeps a dropped counter for a rollback, and says what a changed one would lose
 //   - memory.go: keeps them within their memory, and retries a counter that did not fit
 //   - status.go: the progress, and the alarms
 //

@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -42,7 +43,8 @@ const (
 )
 
 type manifest struct {
-	Filled []uint64 // nil until the node has had its rules
+	Filled  []uint64         // nil until the node has had its rules
+	Dropped map[uint64]int64 // when each counter was dropped whose checkpoint is kept
 	// LogSince is the time from which every payment was logged, and EmptySince that at which the counters began from
 	// nothing. It is 0 if they come from a sibling or an earlier release.
 	LogSince, EmptySince int64
@@ -269,7 +271,12 @@ func (k *Keeper) saveManifest() {
 		}
 	}
 	slices.Sort(k.manifest.Filled)
+	maps.DeleteFunc(k.manifest.Dropped, func(_ uint64, at int64) bool { return k.trustedNow()-at > keptDroppedMillis })
+	for id := range k.manifest.Dropped {
+		kept[id] = true
+	}
 	m := k.manifest
+	m.Dropped = maps.Clone(m.Dropped)
 	k.mu.Unlock()
 	if k.writeManifest(m) {
 		k.logSaveError(k.removeCheckpoints(func(id uint64) bool { return kept[id] }))

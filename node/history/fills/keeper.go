@@ -258,11 +258,13 @@ func (k *Keeper) followRules(programs check.RulePrograms, areComplete bool) {
 		for _, definition := range program.NeededFacts().Counters {
 			c := k.counters[definition.ID]
 			if c == nil {
-				c = &counter{Counter: registry.Get(definition), hasFile: k.isStarting.Load() && k.isSaved(definition.ID)}
+				c = &counter{Counter: registry.Get(definition), hasFile: k.isSaved(definition.ID)}
 				c.sweptAt, k.counters[c.ID] = time.Now(), c
+				delete(k.manifest.Dropped, c.ID)
 			}
 			if c.rank == unwanted { // the first name is that of the set in force
 				c.name, c.rank = definition.Name, rankOf(programs, c.ID)
+				c.Redeclare(definition)
 			}
 		}
 	}
@@ -270,6 +272,7 @@ func (k *Keeper) followRules(programs check.RulePrograms, areComplete bool) {
 		return
 	}
 	count := len(k.counters)
+	k.keepDropped()
 	maps.DeleteFunc(k.counters, func(_ uint64, c *counter) bool { return c.rank == unwanted })
 	for _, c := range registry.All() {
 		if k.counters[c.ID] == nil {

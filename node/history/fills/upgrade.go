@@ -86,7 +86,7 @@ func (k *Keeper) convert(ctx context.Context, refill *check.Refill, group []*cou
 		}
 		if c.IsBuiltIn {
 			builtIns = append(builtIns, c.Counter.Counter)
-		} else if store := k.readCounter(filepath.Join(k.dir, oldDeclaredDir, counterName(c.ID)), &old); store != nil {
+		} else if store := k.readCounter(filepath.Join(k.dir, oldDeclaredDir, counterName(c.FormerID)), &old); store != nil {
 			add(c.ID, store, old.FilledAt, slices.Min(append(slices.Collect(maps.Values(old.Until)), k.now())))
 		}
 	}

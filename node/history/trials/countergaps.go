@@ -21,11 +21,12 @@ const (
 	gapLimit
 	gapMemory
 	gapKey
+	gapOrder
 	gapCauses
 )
 
 // gapNames holds the values of apiv1.Reach.CounterGaps.
-var gapNames = [gapCauses]string{"node", "kept", "dropped", "limit", "memory", "key"}
+var gapNames = [gapCauses]string{"node", "kept", "dropped", "limit", "memory", "key", "order"}
 
 // counterGaps tracks, during a replay, since when the rebuilt counters are complete.
 type counterGaps struct {

@@ -17,6 +17,7 @@
 //   - changes.go: finds the rules in which two sets differ
 //   - rebuild.go: tries an own set on the merged history of all the institution's nodes
 //   - history.go: reads that history
+//   - loadedrows.go: puts its loaded rows and their outcomes into the order of time
 //   - recounter.go, countergaps.go: rebuild the counters, and track where they are incomplete
 //   - refill.go: replays the history into the node's own counters, for package fills
 //   - estimate.go: estimates the memory of declared counters

@@ -144,7 +144,8 @@ func addManySetbacks(v *rules.Velocity) {
 
 // markMissingDecisions marks the counts of an own set's trial as lower bounds if it has not tried all decisions.
 func (c ruleChanges) markMissingDecisions(result *apiv1.TrialResult) {
-	if reach := result.Reach; len(reach.Missing) == 0 && reach.LeftOut == 0 && !reach.EndedEarly && result.BeforeFacts == 0 {
+	reach := result.Reach
+	if len(reach.Missing) == 0 && !slices.Contains(reach.CounterGaps, gapNames[gapOrder]) && reach.LeftOut == 0 && !reach.EndedEarly && result.BeforeFacts == 0 {
 		return
 	}
 	if c.added != nil {

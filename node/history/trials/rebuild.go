@@ -134,14 +134,25 @@ func (r *rebuild) replayChecks(ctx context.Context) {
 	counters := r.newRecounter()
 	r.trial.own.recounter = counters
 	defer func() { r.trial.own.recounter = nil }() // free the counters before the payments are grouped
+	period := &apiv1.ReadHistoryRequest{FromMs: r.plan.countFrom, ToMs: r.reach.ToMs}
+	loaded := r.readLoadedRows(ctx, period)
+	var following [][]byte
 	count := func(d *apiv1.Decision) {
 		if d.AtMs < r.plan.tryFrom || d.Payment.Refund {
 			counters.count(d, nil)
 		} else {
 			_ = r.trial.Add(d) // it never fails
 		}
+		following = loaded.follow(d, counters.paidAt)
 	}
-	r.history.each(ctx, &apiv1.ReadHistoryRequest{FromMs: r.plan.countFrom, ToMs: r.reach.ToMs}, func(record *apiv1.HistoryRecord) bool {
+	fetch := func(id, institution string) *apiv1.Decision {
+		d := r.history.fetch(ctx, id, institution)
+		if d == nil {
+			counters.gaps.extend(gapKept, counters.now)
+		}
+		return d
+	}
+	r.history.each(ctx, period, loaded.inOrder(func(record *apiv1.HistoryRecord) bool {
 		if !r.hasTimeLeft(80) || r.trial.Full() {
 			r.reach.ToMs, r.reach.EndedEarly = max(record.AtMs, r.reach.FromMs), true
 			return false
@@ -149,16 +160,14 @@ func (r *rebuild) replayChecks(ctx context.Context) {
 		if r.lacksCopies {
 			counters.gaps.extend(gapNode, record.AtMs)
 		}
-		counters.now = record.AtMs
-		counters.replay.Add(record.Data, count, func(id, institution string) *apiv1.Decision {
-			d := r.history.fetch(ctx, id, institution)
-			if d == nil {
-				counters.gaps.extend(gapKept, record.AtMs)
-			}
-			return d
-		})
+		counters.now, following = record.AtMs, nil
+		counters.replay.Add(record.Data, count, fetch)
+		for _, outcome := range following {
+			counters.replay.Add(outcome, count, fetch)
+		}
 		return true
-	})
+	}))
+	counters.gaps.isBlamed[gapOrder] = loaded.hasMissedOrder
 	r.reach.CounterGaps = counters.gaps.blamedNames()
 }
 

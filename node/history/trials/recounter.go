@@ -35,7 +35,7 @@ func (c *counting) load(d *apiv1.Decision) {
 	q.Payment, q.Institution = ReadPayment(d.Payment), d.Institution
 	q.Now, q.IsPast, q.DecisionID = time.UnixMilli(d.AtMs), stored.IsPast(d), d.Id
 	q.Subjects, _ = AppendSubjects(q.Subjects[:0], d)
-	q.OwnFacts = AppendOwnFacts(q.OwnFacts[:0], d)
+	q.OwnFacts, q.ClampedFacts, q.History.IsSet = AppendOwnFacts(q.OwnFacts[:0], d), d.ClampedFacts, d.History
 	v.Advice, v.Reasons = parseAdvice(d.Answer.GetAdvice()), v.Reasons[:0]
 	for _, r := range d.Answer.GetReasons() {
 		limit := risk.AmountLimit{Amount: r.GetLimitAmount(), IsSet: r.LimitAmount != nil}

@@ -88,14 +88,27 @@ func (s *Service) openHistory(ctx context.Context, job Replay) (*mergedHistory, 
 		return nil, err
 	}
 	history.onlyOrigin = job.Origin
-	completeSince := history.survey.KeptFromMs
-	for _, gap := range history.survey.Gaps {
+	job.Into.SetCompleteSince(history.completeSince())
+	return history, nil
+}
+
+// CompleteSince returns the end of the last period after a time whose decisions were deleted or not stored, or 0.
+func (s *Service) CompleteSince(ctx context.Context, from int64) (int64, error) {
+	history, err := s.surveyHistory(ctx, &apiv1.SurveyHistoryRequest{FromMs: from, ToMs: s.Now().UnixMilli(), Limit: 1})
+	if err != nil {
+		return 0, err
+	}
+	return history.completeSince(), nil
+}
+
+func (h *mergedHistory) completeSince() int64 {
+	since := h.survey.KeptFromMs
+	for _, gap := range h.survey.Gaps {
 		if gap.Checks > 0 { // a crash loses only moments
-			completeSince = max(completeSince, gap.ToMs)
+			since = max(since, gap.ToMs)
 		}
 	}
-	job.Into.SetCompleteSince(completeSince)
-	return history, nil
+	return since
 }
 
 func (s *Service) newRefilling(job Replay, search *decisions.RequestState) *counting {

@@ -49,15 +49,11 @@ func (h *RuleHitCounter) AddStaged(staged *rules.Program) {
 	}
 	h.stagedVersion, h.stagedRuleIndex = staged.Version, map[string]uint16{}
 	for _, r := range staged.Rules() {
-		if active := activeByID[r.ID]; active != nil && sameRule(active, r) {
+		if active := activeByID[r.ID]; active != nil && staged.StopsLike(h.program, r.ID) {
 			continue
 		}
 		name, index := stagedID(r.ID, staged.Version), uint16(len(h.rules))
 		h.rules = append(h.rules, ruleRow{name, r.Mode})
 		h.stagedRuleIndex[r.ID], h.stagedRuleIndex[name] = index, index
 	}
-}
-
-func sameRule(a, b *rules.Rule) bool {
-	return a.When == b.When && a.Advice == b.Advice && a.Phases == b.Phases && a.Mode == b.Mode
 }

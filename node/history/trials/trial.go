@@ -282,7 +282,7 @@ func (t *Trial) completeExample(p *markedPayment) *apiv1.TrialExample {
 // ChooseExamples sorts examples by usefulness and returns at most limit of them. Legitimate payments
 // come first, because they expose mistakes in the rule set.
 func ChooseExamples(examples []*apiv1.TrialExample, limit int) []*apiv1.TrialExample {
-	order := []string{"confirmed_good", "approved", "", "declined", "charged_back", "confirmed_fraud"}
+	order := []string{"confirmed_good", "approved", "", "reversed", "declined", "charged_back", "confirmed_fraud"}
 	slices.SortStableFunc(examples, func(a, b *apiv1.TrialExample) int {
 		return cmp.Or(cmp.Compare(slices.Index(order, a.Outcome), slices.Index(order, b.Outcome)), cmp.Compare(b.AtMs, a.AtMs))
 	})

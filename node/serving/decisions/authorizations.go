@@ -10,15 +10,16 @@ import (
 	"github.com/risknet/risknet/risk/payment"
 )
 
-// For a payment's stored result, the newest authorization wins. For the counters, an approval is final. A decline
-// that follows it may be about a duplicate request, an earlier try or a refund, so it must not free a spending limit.
+// For a payment's stored result, the newest authorization wins. For the counters, only a reversal undoes an approval. A
+// decline that follows it may be about a duplicate request, an earlier try or a refund, so it must not free a spending limit.
 
 // reportAuthorization calls OnAuthorization for the checks of the payment. Each may name other subjects.
 func (a *Archive) reportAuthorization(r *outcomeReport) {
 	// Without a transaction id, a retry cannot be found, so a repeat may be out of date.
 	isUncertainRepeat := len(r.added) == 0 && r.Payment.First().TransactionID == ""
 	isDecline := r.result == outcome.Declined
-	if a.OnAuthorization == nil || isDecline && (!r.isCurrent() || isUncertainRepeat) {
+	isLate := r.result != outcome.Reversed && r.Payment.Authorization() == outcome.Reversed
+	if a.OnAuthorization == nil || isLate || isDecline && (!r.isCurrent() || isUncertainRepeat) {
 		return
 	}
 	wasApproved := r.lastApprovalUntil(math.MaxInt64) != 0
@@ -44,6 +45,7 @@ func shallowCopy(d *apiv1.Decision) *apiv1.Decision {
 		Payment: d.Payment, Subjects: d.Subjects, Answer: d.Answer, Facts: d.Facts, OwnFacts: d.OwnFacts, Evidence: d.Evidence,
 		Products: d.Products, ProductsInUse: d.ProductsInUse, LookUp: d.LookUp, Past: d.Past,
 		Outcomes: d.Outcomes, OutcomesDeleted: d.OutcomesDeleted, OnlyFinding: d.OnlyFinding, Counters: d.Counters,
+		History: d.History, ClampedFacts: d.ClampedFacts,
 	}
 }
 
@@ -74,7 +76,7 @@ func (r *outcomeReport) coversAmountOf(c *stored.Check) bool {
 func (r *outcomeReport) isAboutRetryAfterApproval(c *stored.Check) bool {
 	approvedAt := r.lastApprovalUntil(c.AtMs)
 	isNewerReport := r.reported.AtMs == 0 || r.reported.AtMs > approvedAt
-	return approvedAt != 0 && isNewerReport && !c.IsPast && c != r.Payment.First() && slices.Contains(r.Checks, c)
+	return approvedAt != 0 && r.result != outcome.Reversed && isNewerReport && !c.IsPast && c != r.Payment.First() && slices.Contains(r.Checks, c)
 }
 
 // lastApprovalUntil returns the time of the payment's last approval up to a time, or 0. It ignores the report itself.

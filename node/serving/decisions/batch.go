@@ -144,6 +144,7 @@ type outcomeReport struct {
 	oldFinding      payment.Outcome
 	oldFraudSinceMs int64
 	oldCounted      payment.Counted
+	wasChargedBack  bool
 }
 
 func (r *outcomeReport) isRepeat() bool {
@@ -153,6 +154,7 @@ func (r *outcomeReport) isRepeat() bool {
 // noteBefore must be called before the payment gets the outcome.
 func (r *outcomeReport) noteBefore() {
 	r.oldFinding, r.oldFraudSinceMs, r.oldCounted = r.Payment.Finding(), r.Payment.FraudSinceMs(), r.Payment.Counted()
+	r.wasChargedBack = r.Payment.ChargedBackAtMs() != 0
 }
 
 // lastCheck returns the last counted check that gets the outcome, or nil. Rows of a file that was checked again

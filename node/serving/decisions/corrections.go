@@ -2,7 +2,6 @@ package decisions
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 
 	"google.golang.org/protobuf/proto"
@@ -29,6 +28,9 @@ func (a *Archive) updateCounters(r *outcomeReport) {
 	case r.isCurrent() || r.Payment.Finding().Result != r.oldFinding.Result:
 		a.reportFinding(r)
 		a.reportFraud(r)
+	}
+	if a.OnReport != nil && r.result == outcome.ChargedBack && !r.wasChargedBack {
+		a.reportSetback(r.Payment, check.Report{Setback: rules.Chargeback, At: r.Payment.ChargedBackAtMs()})
 	}
 }
 
@@ -60,7 +62,7 @@ func (a *Archive) reportDecline(r *outcomeReport) {
 	// Several late declines can reach the same check. There cannot be more of them than checks.
 	earlier := countDeclines(last.Source.Outcomes)
 	if earlier < len(r.Payment.Checks) {
-		a.OnReport(last.Source, check.Report{Setback: rules.Decline, ID: fmt.Sprint(last.Source.Id, "/", earlier)})
+		a.OnReport(last.Source, check.Report{Setback: rules.Decline, ID: check.DeclineID(last.Source.Id, earlier)})
 	}
 }
 
@@ -98,13 +100,13 @@ func (a *Archive) reportFraud(r *outcomeReport) {
 	if a.OnReport == nil || p.IsFraud() == wasFraud {
 		return
 	}
-	report := check.Report{
-		Setback:     rules.Fraud,
-		ID:          p.First().Source.Id,
-		At:          cmp.Or(r.oldFraudSinceMs, p.FraudSinceMs()),
-		IsWithdrawn: wasFraud,
-	}
-	for _, c := range filter(p.AllChecks(), isCounted) { // each may name other subjects
+	a.reportSetback(p, check.Report{Setback: rules.Fraud, At: cmp.Or(r.oldFraudSinceMs, p.FraudSinceMs()), IsWithdrawn: wasFraud})
+}
+
+// reportSetback calls OnReport for each check of a payment, because each may name other subjects.
+func (a *Archive) reportSetback(p *stored.Payment, report check.Report) {
+	report.ID, report.Amount = p.First().Source.Id, p.Amount
+	for _, c := range filter(p.AllChecks(), isCounted) {
 		a.OnReport(c.Source, report)
 	}
 }

@@ -24,6 +24,7 @@
 //	record.go             the records and their lookup keys
 //	recorder.go           records answers without waiting for the disk
 //	earlier.go            finds the answers to a past payment, so that it counts once
+//	loads.go              stores a row of loaded history with its result
 //	quota.go              the time and disk space of each log
 //	lookup.go, filter.go  find decisions by id, transaction, outcome or time
 //	outcomes.go, batch.go record how payments ended

@@ -112,10 +112,11 @@ func (s *earlierSearch) add(checkedAt int64, record []byte) {
 	if s.asked == nil {
 		p := &s.query.Payment
 		row := &apiv1.Decision{
-			Payment:  &apiv1.Payment{TransactionId: truncate(p.TransactionID), Amount: p.Amount, Currency: p.Currency, TimeMs: p.Time},
+			Payment:  &apiv1.Payment{TransactionId: truncate(p.TransactionID), Amount: p.Amount, Currency: p.Currency, TimeMs: p.Time, Refund: p.IsRefund},
 			Subjects: checklog.SubjectsOf(s.query),
 		}
 		s.asked = stored.CheckOf(row, row)
+		s.asked.IsPast = true
 	}
 	d.AtMs = checkedAt
 	earlier := stored.CheckOf(d, d)

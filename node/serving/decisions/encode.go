@@ -171,6 +171,9 @@ func (e *encoder) writeOwnFacts(facts *rules.OwnFacts) {
 		e.data = facts.AppendValue(e.data, i)
 		e.endMessage(value)
 		e.endMessage(entry)
+		if facts.OutOfRange>>i&1 == 1 {
+			e.writeText(22, declaration.Name)
+		}
 	}
 }
 

@@ -65,6 +65,7 @@ type RequestState struct {
 	skipped            uint64 // "allow" answers not stored
 	encoder            encoder
 	earlier            *earlierAnswers // nil until the request has a past payment
+	history            check.History   // set once the request has a row of history
 }
 
 // grantSize is the batch size in which a RequestState reserves id counter values and permission to
@@ -74,7 +75,7 @@ const grantSize = 64
 // Begin must be called before the first answer to a request. The argument now becomes the timestamp
 // of all its answers.
 func (req *RequestState) Begin(now time.Time) {
-	req.now, req.nowMillis, req.isOverLimit = now, 0, false
+	req.now, req.nowMillis, req.isOverLimit, req.history.IsSet = now, 0, false, false
 }
 
 // IDText is the buffer for an id's text. It must not change while the answer with that id is in
@@ -111,7 +112,7 @@ func (req *RequestState) formatID(r *Recorder) {
 // Record stores an answer with its query. The answer goes to the Allowed log if isAllowed is true, and
 // to the Advised log otherwise. Call AssignID first.
 func (r *Recorder) Record(req *RequestState, caller *identity.Identity, q *check.Query, answer *apiv1.CheckResponse, isAllowed bool) {
-	if r.logs == nil {
+	if r.logs == nil || q.History.IsUnstored {
 		return
 	}
 	var readers checklog.Readers
@@ -125,7 +126,7 @@ func (r *Recorder) Record(req *RequestState, caller *identity.Identity, q *check
 			readers = checklog.Refunds
 		}
 	default:
-		readers = r.readersOf(req, caller, isAllowed)
+		readers = r.readersOf(req, caller, isAllowed && !q.History.IsSet) // no rate limit may thin out a load
 	}
 	if readers == 0 {
 		return
@@ -143,16 +144,21 @@ func (r *Recorder) Record(req *RequestState, caller *identity.Identity, q *check
 		e.writeDecision(caller, q, answer)
 		e.writeText(14, req.TraceID)
 		e.writePast(q, id.Time())
+		if q.History.IsSet {
+			e.data = append(e.data, historyMark...)
+		}
 		keys[0] = id.Key()
 	}
 	if readers&(checklog.Decisions|checklog.Refunds) != 0 {
 		keys[1] = TransactionKey(truncate(q.Payment.TransactionID))
 	}
 	log := r.logs.Advised
-	if isAllowed {
+	if isAllowed || q.History.IsSet { // its advice has stopped nothing
 		log = r.logs.Allowed
 	}
-	log.Append(req.nowMillis, keys, e.data)
+	if log.Append(req.nowMillis, keys, e.data) && readers&checklog.Decisions != 0 {
+		r.recordHistory(req, caller, q, id)
+	}
 }
 
 // readersOf returns the features that want an answer recorded.

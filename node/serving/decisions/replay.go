@@ -95,7 +95,7 @@ func (r *Replay) Add(record []byte, count func(*apiv1.Decision), fetch func(id, 
 	r.applyWaiting(order)
 	count(d)
 	r.remember(order, replayedCheck{id: d.Id, at: d.AtMs, record: record})
-	if advice, err := risk.ParseAdvice(d.Answer.GetAdvice()); err != nil || payment.Stops(advice) {
+	if advice, err := risk.ParseAdvice(d.Answer.GetAdvice()); err != nil || payment.Stops(advice) && !d.History {
 		r.troubled[key] = true
 	}
 }
@@ -193,7 +193,10 @@ func (r *Replay) isNeededSetback(result outcome.Result) bool {
 	if result == outcome.Declined {
 		return r.needed.Counts(rules.Declined, rules.Paid)
 	}
-	return result.IsFraud() && r.needed.Counts(rules.Fraudulent, rules.Usual, rules.Suspicious)
+	if result == outcome.Reversed {
+		return r.needed.Counts(rules.Paid)
+	}
+	return result.IsFraud() && r.needed.Counts(rules.Fraudulent, rules.ChargedBack, rules.Usual, rules.Suspicious)
 }
 
 // checkBefore returns a fetched decision, which may be nil, as it was before one of its outcomes.

@@ -48,7 +48,7 @@ func (t *unfinishedChecks) addAdvised(p recordlog.Position, keys [2]uint64, reco
 // add receives each record that the Allowed log has written.
 func (t *unfinishedChecks) add(p recordlog.Position, keys [2]uint64, record []byte) {
 	key, size := keys[1], len(record)+trailerBytes
-	if key == 0 || size > t.generationBytes || !checklog.IsFor(checklog.Decisions, record) {
+	if key == 0 || size > t.generationBytes || !checklog.IsFor(checklog.Decisions, record) || MayBeHistory(record) { // its outcome came with it
 		return
 	}
 	t.mu.Lock()

@@ -19,7 +19,7 @@ class _Item:
     def __init__(self, payment: Payment, outcome: Outcome, time: datetime | None = None) -> None:
         self.payment = payment
         self.id = str(payment.transaction_id)
-        self.limit = _MAX_AUTHORIZATIONS if outcome in ("approved", "declined") else _MAX_FINDINGS
+        self.limit = _MAX_AUTHORIZATIONS if outcome in ("approved", "declined", "reversed") else _MAX_FINDINGS
         self.fields = outcome_fields(payment, outcome, "payee", "payer")
         self.error: RisknetError | None = None
         try:

@@ -10,7 +10,9 @@ from typing import Literal
 from ._facts import encode_fact
 from ._request import Json, Request, RisknetError
 
-Outcome = Literal["approved", "declined", "charged_back", "confirmed_fraud", "confirmed_good", "dispute_won"]
+Outcome = Literal[
+    "approved", "declined", "reversed", "charged_back", "confirmed_fraud", "confirmed_good", "dispute_won"
+]
 
 # As at the node, 50.00 is refused: it probably means 50 yuan.
 _WHOLE_NUMBER = re.compile(r"-?\d+([eE]\+?\d+)?")

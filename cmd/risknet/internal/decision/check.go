@@ -35,10 +35,10 @@ payee.account, each row must fill at least one of them. A row without a payee is
 its other subjects already stop the payment. Use --no-subjects to accept rows without a subject or
 without a payee.
 
-Rows with a transaction id count as payments, each at its own time, so they affect the decisions on
-later checks. Other rows change no counter. Rows older than 30 days change only the usual amounts,
-and declared counters with a longer window.
-A row does not count again while the node stores a decision on that payment. To backtest rules
+Rows with a transaction id count as payments, once, and each at its own time. So they affect the
+decisions on later checks. A row is history if it has a final result in the column status, or has
+none and is over a day old. It then counts as what has happened to it, whatever its advice is. Any
+other row counts by its advice. --history and --pending decide for the whole file. To backtest rules
 without changing anything, use "risknet replay FILE".`,
 		Example: "  risknet check --subject ip=203.0.113.9 --subject payee.account=0102/6222 --amount 500000 --currency CNY\n" +
 			"  risknet check --file payments.csv --column ip_address=ip --column payee=payee.account > answers.ndjson",
@@ -60,9 +60,19 @@ without changing anything, use "risknet replay FILE".`,
 		"treat the node's data as out of date if it is older than this, such as 10s; 0 uses the node's own limit")
 	flags.BoolVar(&o.Question.Explain, "explain", false, "show how each rule was evaluated; at a terminal, also show risk type names, confidence and how to appeal")
 	flags.BoolVar(&o.ExitCode, "exit-code", false, exitCodeHelp)
+	isHistory := flags.Bool("history", false, "all rows of the file are history; an open order counts as unpaid, and a row without a result as paid")
+	isPending := flags.Bool("pending", false, "all rows of the file are payments that are still to be made, which count by their advice")
 	shared.AddNoSubjectsFlag(cmd, &o.Question)
 	shared.AddAmountUnitFlag(cmd, &o.Question)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		switch {
+		case *isHistory && *isPending, (*isHistory || *isPending) && o.File == "":
+			return cli.Usagef("history: use either --history or --pending, and only with --file")
+		case *isHistory:
+			o.Rows = client.RowsAreHistory
+		case *isPending:
+			o.Rows = client.RowsArePending
+		}
 		o.SetKind(*kind)
 		o.Question.MaxAge = time.Duration(*maxAge)
 		if err := cmp.Or(o.ReadFlags(cmd), o.Table.RefuseUnusedZone(o.File)); err != nil {

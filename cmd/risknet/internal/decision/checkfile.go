@@ -25,6 +25,10 @@ func checkFile(cmd *cobra.Command, c *client.Client, o shared.CheckOptions) erro
 	if err := o.RefuseUnclearAmounts(file); err != nil {
 		return err
 	}
+	var load client.Load
+	if err := o.Scan(file, func(rows *client.RowReader) error { load.Survey(rows); return nil }); err != nil {
+		return err
+	}
 	m := cli.NewMeter(cmd, "check", size)
 	defer m.Finish()
 	lines, err := o.Table.Open(cmd, m.CountBytes(file), o.OpenRows)
@@ -38,7 +42,7 @@ func checkFile(cmd *cobra.Command, c *client.Client, o shared.CheckOptions) erro
 	noteCountedRows(cmd, o.Question.Payment, lines.Columns)
 	out := &shared.AnswerWriter{Rows: cli.NewRowWriter(cmd)}
 	o.Question.IsPast = true // a row without a time still counts now
-	checker := &client.Checker{Client: c, Template: o.Question, Progress: m.Update}
+	checker := &client.Checker{Client: c, Template: o.Question, Rows: o.Rows, Load: &load, Progress: m.Update}
 	var notes factNotes
 	checker.Answer = func(a client.Answer) error {
 		notes.add(a)
@@ -55,6 +59,7 @@ func checkFile(cmd *cobra.Command, c *client.Client, o shared.CheckOptions) erro
 			i18n.Count(n, "row"))
 	}
 	notes.print(cmd)
+	noteLoad(cmd, &load)
 	cli.NoteZone(cmd, c, lines.AssumedZone())
 	if err := out.Rows.Finish(err); err != nil {
 		return err

@@ -51,6 +51,7 @@ type decisionJSON struct {
 	IsLookUp        bool                 `json:"look_up,omitempty"`
 	IsOnlyFinding   bool                 `json:"only_finding,omitempty"`
 	OutcomesDeleted bool                 `json:"outcomes_deleted,omitempty"`
+	IsHistory       bool                 `json:"history,omitempty"`
 	Outcomes        []outcomeJSON        `json:"outcomes"`
 	SimilarRefusals *shared.RefusalsJSON `json:"refusals_like_this,omitempty"` // set only by `decision show`
 }
@@ -119,7 +120,7 @@ func newDecisionJSON(d *apiv1.Decision) decisionJSON {
 		TraceID:  d.TraceId,
 		Outcomes: []outcomeJSON{},
 	}
-	out.IsOnlyFinding, out.OutcomesDeleted = d.OnlyFinding, d.OutcomesDeleted
+	out.IsOnlyFinding, out.OutcomesDeleted, out.IsHistory = d.OnlyFinding, d.OutcomesDeleted, d.History
 	for _, s := range d.Subjects {
 		out.Subjects = append(out.Subjects, subjectRoleJSON{s.Kind, s.Role})
 	}
@@ -218,6 +219,9 @@ func printDecision(w io.Writer, d *apiv1.Decision, conditions map[string]string)
 }
 
 func printDecisionOutcomes(w io.Writer, d *apiv1.Decision) {
+	if d.History {
+		fmt.Fprintln(w, cli.Tr("This payment was loaded as history, so the advice had no effect."))
+	}
 	if d.OutcomesDeleted {
 		fmt.Fprintln(w, cli.Tr("Outcomes of this payment may have been deleted for lack of space."))
 	}
@@ -414,6 +418,6 @@ func printDecisions(w io.Writer, decisions []*apiv1.Decision) {
 }
 
 var paymentOutcomeTerms = map[string]string{
-	"approved": "已批准", "declined": "已拒绝", "charged_back": "拒付", "dispute_won": "抗辩成功", "confirmed_fraud": "确认欺诈",
+	"approved": "已批准", "declined": "已拒绝", "reversed": "已冲正", "charged_back": "拒付", "dispute_won": "抗辩成功", "confirmed_fraud": "确认欺诈",
 	"confirmed_good": "确认正常",
 }

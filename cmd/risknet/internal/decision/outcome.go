@@ -321,7 +321,7 @@ func (o *OutcomeOptions) readRow(columns []client.Column, row *client.Row) (*api
 		if c.Field == "result" && row.WinsDispute {
 			continue
 		}
-		if c.Field == "result" && c.PaymentResult(row.Cells[i]) == "unpaid" {
+		if c.Field == "result" && c.PaymentResult(row.Cells[i]) == "unpaid" && !listfile.IsReversal(row.Cells[i]) {
 			return nil, problem.Errorf("result: %.40q is the state of an unpaid order; remove the line, or record declined if the order can no longer be paid", row.Cells[i])
 		}
 		if err := client.SetOutcome(outcome, c.Field, row.Cells[i]); err != nil {

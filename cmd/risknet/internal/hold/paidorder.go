@@ -63,6 +63,8 @@ func skipReasonOf(p *stored.Payment, isCharged bool) holdSkipReason {
 		return "%s skipped: no amount"
 	case p.Authorization() == outcome.Declined:
 		return "%s skipped: declined"
+	case p.Authorization() == outcome.Reversed:
+		return "%s skipped: reversed"
 	case p.Finding().Result == outcome.ConfirmedGood:
 		return "%s skipped: confirmed as legitimate"
 	case p.Dispute() == outcome.ChargedBack:

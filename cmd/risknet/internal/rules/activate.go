@@ -58,7 +58,7 @@ protocol 8 or later.`,
 			if err != nil {
 				return err
 			}
-			request := usecase.ActivateRules{Version: version}
+			request := usecase.ActivateRules{Version: version, AcceptedLosses: acceptedLosses(cmd)}
 			if cmd.Flags().Changed("may-stop") {
 				request.StopLimitPPM = uint32(*stopLimit)
 			}
@@ -123,14 +123,15 @@ func chooseVersion(sets *apiv1.RuleSetsResponse, args []string) (version uint32,
 	return version, nil
 }
 
-// verifyKeysToActivate returns an error if the user has too few keys to activate a new rule set.
+// verifyKeysToActivate returns an error if the user has too few keys to activate a new rule set, or if it
+// would reopen a limit.
 // Call it before publishing, or the set would be published and then fail to activate.
 func verifyKeysToActivate(cmd *cobra.Command, c *client.Client, signer *client.Author, ruleSetText []byte) error {
-	if cli.WritesDraft(cmd) {
-		return nil
-	}
 	state, err := usecase.ReadRulesState(cmd.Context(), c)
 	if err != nil {
+		return err
+	}
+	if err := state.RefuseLosses(cmd.Context(), c, ruleSetText, acceptedLosses(cmd)); err != nil || cli.WritesDraft(cmd) {
 		return err
 	}
 	return state.VerifyKeysToActivate(signer, ruleSetText)

@@ -18,7 +18,7 @@ import (
 
 func (o *ownCommand) plan(request usecase.ChangeOwnRules) (*usecase.OwnRulesPlan, error) {
 	request.After = o.status.InForce().Id
-	request.Now = wallclock.Now()
+	request.Now, request.AcceptedLosses = wallclock.Now(), acceptedLosses(o.cmd)
 	return request.Plan(o.cmd.Context(), o.node)
 }
 
@@ -92,6 +92,17 @@ func (p ownPublicationJSON) print(w io.Writer) {
 func addOwnStopLimitFlag(cmd *cobra.Command) {
 	limit := cli.Percentage(risk.DefaultStopLimit)
 	cmd.Flags().Var(&limit, "may-stop", "with --only-here or --activate: share of all payments that the set may stop in addition to those that the previous set stops; to change it, publish the same file again")
+}
+
+// withLossFlag adds --accept-loss to a command that puts a set in force.
+func withLossFlag(cmd *cobra.Command) *cobra.Command {
+	cmd.Flags().StringSlice("accept-loss", nil, "let this changed `counter` begin with less history than its former version has, which may reopen a limit; may be repeated")
+	return cmd
+}
+
+func acceptedLosses(cmd *cobra.Command) []string {
+	names, _ := cmd.Flags().GetStringSlice("accept-loss") // none if the command lacks the flag
+	return names
 }
 
 // stopLimitOf returns the value of --may-stop in millionths, or zero if the flag is not given.

@@ -108,7 +108,7 @@ once. It can only add to the network's decision, and no part of it reaches the l
 }
 
 func activateRuleSet(cmd *cobra.Command, c *client.Client, signer *client.Author, version, stopLimitPPM uint32) error {
-	plan, err := usecase.ActivateRules{Version: version, StopLimitPPM: stopLimitPPM}.Plan(cmd.Context(), c)
+	plan, err := usecase.ActivateRules{Version: version, StopLimitPPM: stopLimitPPM, AcceptedLosses: acceptedLosses(cmd)}.Plan(cmd.Context(), c)
 	if err == nil {
 		_, err = plan.Apply(cmd.Context(), signer)
 	}

@@ -73,6 +73,7 @@ JSON: {"version","stage","institutions","may_stop","in_force","ended","size"}.
 			if request.Version, err = chooseVersion(sets, args[:1]); err != nil {
 				return err
 			}
+			request.AcceptedLosses = acceptedLosses(cmd)
 			plan, err := request.Plan(cmd.Context(), c)
 			if err != nil {
 				return err

@@ -247,7 +247,7 @@ func tallyRow(name string, t *tallyJSON) table.Row {
 }
 
 var trialOutcomesInChinese = map[string]string{
-	"approved": "已批准", "declined": "已拒绝", "charged_back": "拒付", "confirmed_fraud": "确认欺诈", "confirmed_good": "确认正常",
+	"approved": "已批准", "declined": "已拒绝", "reversed": "已冲正", "charged_back": "拒付", "confirmed_fraud": "确认欺诈", "confirmed_good": "确认正常",
 }
 
 // ruleAdviceText is like cli.AdviceText, but without colour.

@@ -43,6 +43,7 @@ type CheckOptions struct {
 	Question   client.Question // the request; with --file, a template for all rows
 	ExitCode   bool
 	IsRefund   bool
+	Rows       client.RowsAre
 }
 
 // SetKind applies --kind. With a kind, each line of the file is by default one identifier of that
@@ -157,12 +158,17 @@ func (o *CheckOptions) OpenRows(in io.Reader, options client.RowOptions) (*clien
 			return nil, err
 		}
 	}
-	return client.NewRowReader(in, client.PaymentRowOptions(options))
+	return client.NewRowReader(in, client.WithResultFields(client.PaymentRowOptions(options)))
 }
 
 // RefuseUnclearAmounts scans a file before any check is sent, and returns an error if the unit of its
 // amounts is ambiguous. It does nothing for a pipe, which cannot be read twice.
 func (o *CheckOptions) RefuseUnclearAmounts(file io.Reader) error {
+	return o.Scan(file, (&client.Checker{Template: o.Question}).ValidateAmountUnit)
+}
+
+// Scan lets a function read a file's rows, and rewinds it. It does nothing for a pipe.
+func (o *CheckOptions) Scan(file io.Reader, read func(*client.RowReader) error) error {
 	seeker, ok := file.(io.Seeker)
 	if !ok {
 		return nil
@@ -174,7 +180,7 @@ func (o *CheckOptions) RefuseUnclearAmounts(file io.Reader) error {
 	if err != nil {
 		return err
 	}
-	if err := (&client.Checker{Template: o.Question}).ValidateAmountUnit(lines); err != nil {
+	if err := read(lines); err != nil {
 		return err
 	}
 	_, err = seeker.Seek(0, io.SeekStart)

@@ -7,5 +7,7 @@ public enum Outcome {
   CHARGED_BACK,
   CONFIRMED_FRAUD,
   CONFIRMED_GOOD,
-  DISPUTE_WON
+  DISPUTE_WON,
+  /** A reversal or void, which frees the payer's limits even after an approval. */
+  REVERSED
 }

@@ -38,7 +38,7 @@ final class OutcomeSender {
     }
 
     boolean isFinding() {
-      return outcome != Outcome.APPROVED && outcome != Outcome.DECLINED;
+      return outcome != Outcome.APPROVED && outcome != Outcome.DECLINED && outcome != Outcome.REVERSED;
     }
 
     /** Reports whether to try again. The other party may be unreadable. */
