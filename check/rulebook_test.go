@@ -12,7 +12,7 @@ import (
 
 func TestEachRuleOfTheBookPassesAMatchAndANearMiss(t *testing.T) {
 	paths, err := filepath.Glob("../examples/rules/book/*_test.yaml")
-	if err != nil || len(paths) < 47 {
+	if err != nil || len(paths) < 52 {
 		t.Fatalf("got %d rules and error %v", len(paths), err)
 	}
 	var book []byte

@@ -14,16 +14,20 @@ import (
 	"github.com/risknet/risknet/risk/payment"
 )
 
-// Load says how a [Checker] has taken the rows that count as payments.
+// Load is the state of one file's history.
 type Load struct {
+	Counts LoadCounts
+	steps  paymentSteps
+}
+
+// LoadCounts says how a [Checker] has taken the rows that count as payments.
+type LoadCounts struct {
 	Paid, Failed int // rows of history, by their results
 	Assumed      int // those without a result, which count as paid
 	Pending      int // they count by their advice
 
 	// Among the rows of history; see [apiv1.CheckResponse.HistoryNote].
 	Known, Covered, Unstored int
-
-	steps paymentSteps
 }
 
 // loadedRow is what a Checker keeps of a row until it is answered.
@@ -79,17 +83,21 @@ func (run *checkRun) markHistory(q *Question, r *loadedRow, now time.Time) (err 
 func (run *checkRun) reportResults(ctx context.Context, b *batch) error {
 	var outcomes []*apiv1.PaymentOutcome
 	var answers []*Answer
+	load := run.Load.Counts // the batch is sent again after an error
 	for i := range b.questions {
 		q, answer, row := &b.questions[i], &b.answers[b.answerIndex[i]], &b.loaded[b.answerIndex[i]]
 		if answer.Response == nil || answer.Response.Error != "" || !q.IsPast {
 			continue
 		}
-		run.Load.count(q, answer.Response.HistoryNote)
+		load.count(q, answer.Response.HistoryNote)
 		for _, o := range row.outcomes(q, answer.Response) {
 			outcomes, answers = append(outcomes, o), append(answers, answer)
 		}
 	}
 	results, err := run.Client.ReportOutcomes(ctx, outcomes)
+	if err == nil {
+		run.Load.Counts = load
+	}
 	for i, result := range results {
 		if result.Error != "" && outcomes[i].DecisionId != "" {
 			answers[i].Error = problem.Errorf("status: the row was checked, but its result was not recorded: %s", result.Error).Error()
@@ -98,7 +106,7 @@ func (run *checkRun) reportResults(ctx context.Context, b *batch) error {
 	return err
 }
 
-func (l *Load) count(q *Question, note string) {
+func (l *LoadCounts) count(q *Question, note string) {
 	switch q.history {
 	case "":
 		if !q.Payment.GetRefund() && countsAsPayment(&apiv1.CheckRequest{Payment: q.Payment, LookUp: q.IsLookUp}) {

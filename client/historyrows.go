@@ -27,14 +27,13 @@ const (
 )
 
 const (
-	fieldStatus      = "status"
 	fieldOldDecision = "old_decision"
 	fieldReported    = "reported"
 )
 
 // resultFields are the columns that say what has happened to a payment.
 var resultFields = []listfile.Field{
-	{Name: fieldStatus, Titles: "result payment_status trade_state trade_status transaction_status order_status 状态 交易状态 支付状态 订单状态"},
+	{Name: listfile.RowStatus, Titles: "result payment_status trade_state trade_status transaction_status order_status 状态 交易状态 支付状态 订单状态"},
 	{Name: fieldOldDecision},
 	{Name: listfile.FraudMark, Titles: "fraud isfraud 是否欺诈 欺诈 欺诈标签 欺诈标记 欺诈标志"},
 	{Name: fieldReported, Titles: "reported_at"},
@@ -63,7 +62,7 @@ func readResult(columns []Column, row *Row) (r rowResult, err error) {
 			}
 		case c.Field == listfile.FraudMark:
 			r.add(listfile.ParseLabel(text), text)
-		case c.Field == fieldStatus || c.Field == fieldOldDecision:
+		case c.Field == listfile.RowStatus || c.Field == fieldOldDecision:
 			r.add(c.PaymentResult(text), text)
 		}
 	}

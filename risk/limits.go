@@ -178,7 +178,7 @@ const (
 )
 
 // ProtocolVersion is the newest protocol version that this program supports. A released protocol never
-// changes, so a new command or record belongs to protocol 13, which is not released yet. The versions add:
+// changes, so a new command or record belongs to protocol 14, which is not released yet. The versions add:
 //
 //	 1  institutions, keys, nodes, listings, rule sets and token keys
 //	 2  staged onboarding, suspended listings, revoked certificates, policies, lifetimes, feedback, protections
@@ -193,4 +193,5 @@ const (
 //	11  duties and caps, rulings that hold until there is new evidence, witnesses
 //	12  advice that the caller can act on, and listings for onboarding that do not fade
 //	13  declared counters in the hub's rules, undoing extensions, rules that stay off in a new set
-const ProtocolVersion uint32 = 13
+//	14  declared counters of declines, chargebacks, frauds and refunds in the hub's rules
+const ProtocolVersion uint32 = 14

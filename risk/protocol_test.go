@@ -38,8 +38,8 @@ func TestCommandsAndItemsByProtocol(t *testing.T) {
 	}
 }
 
-// New commands, operations, refusals and outcomes belong to protocol 13, because nodes of the released
-// protocols would refuse or misread them. Add to this test what protocol 13 brings.
+// New commands, operations, refusals and outcomes belong to protocol 14, because nodes of the released
+// protocols would refuse or misread them. Add to this test what protocol 14 brings.
 func TestReleasedProtocolsDoNotChange(t *testing.T) {
 	for name, c := range map[string]struct{ got, want int }{
 		"refusals":                     {int(refusalCount), 22},

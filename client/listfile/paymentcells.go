@@ -78,6 +78,8 @@ func IsRefundRow(columns []Column, row *Row) bool {
 			return true
 		case (c.Field == "result" || c.Field == PaymentStatus) && refundResults.MatchString(risk.FoldWord(text)):
 			return true
+		case c.Field == RowStatus && refundResults.MatchString(risk.FoldWord(text)) && !IsReversal(text):
+			return true
 		case strings.HasPrefix(c.Field, "amount") && isZeroOrNegative(text) && HasRefundState(columns, row):
 			return true
 		}

@@ -31,6 +31,9 @@ func IsRefundType(text string) bool {
 // PaymentStatus is the field of a column that says whether a payment went through.
 const PaymentStatus = "payment_status"
 
+// RowStatus is that field in a file of checks, where a reversal is the end of its payment, and no refund.
+const RowStatus = "status"
+
 // The fields of columns that mark a payment as disputed, with a yes or with a word such as Chargeback.
 const (
 	FraudMark      = "is_fraud"

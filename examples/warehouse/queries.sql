@@ -17,12 +17,12 @@ GROUP BY advice, currency ORDER BY advice, currency;
 -- for payments that have no finding and were not declined.
 WITH results AS (
   SELECT payment, max(c.transaction_id IN (SELECT transaction_id FROM chargebacks)) AS is_in_file,
-    argMax(CASE WHEN result IN ('approved', 'declined') THEN result END, (o.time, recorded_at)) AS auth,
-    argMax(CASE WHEN result NOT IN ('approved', 'declined', '') THEN result END, (o.time, recorded_at)) AS latest
+    argMax(CASE WHEN result IN ('approved', 'declined', 'reversed') THEN result END, (o.time, recorded_at)) AS auth,
+    argMax(CASE WHEN result NOT IN ('approved', 'declined', 'reversed', '') THEN result END, (o.time, recorded_at)) AS latest
   FROM checks AS c LEFT JOIN outcomes AS o ON o.decision_id = c.id GROUP BY payment
 ), labels AS (
   SELECT payment, CASE WHEN latest IS NOT NULL THEN latest <> 'confirmed_good'
-    WHEN is_in_file AND coalesce(auth, '') <> 'declined' THEN true END AS is_fraud
+    WHEN is_in_file AND coalesce(auth, '') NOT IN ('declined', 'reversed') THEN true END AS is_fraud
   FROM results
 )
 SELECT rule, count(*) AS payments, count(is_fraud) AS findings, count(CASE WHEN is_fraud THEN 1 END) AS fraudulent,

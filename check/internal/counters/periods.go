@@ -1,6 +1,7 @@
 package counters
 
 import (
+	"math"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -17,8 +18,8 @@ type periods struct {
 
 // load has the rows that were loaded in one hour.
 type load struct {
-	From, To, Hour int64
-	IsUnstored     bool // their decisions were not stored
+	From, To, At int64 // of their payments, and of the first record
+	IsUnstored   bool  // their decisions were not stored
 }
 
 const (
@@ -37,13 +38,13 @@ func (s *Store) NotePeriod(e *Event, isUnstored bool) {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	i := slices.IndexFunc(p.loads, func(l load) bool { return l.Hour == e.Now/hour && l.IsUnstored == isUnstored })
+	i := slices.IndexFunc(p.loads, func(l load) bool { return l.At/hour == e.Now/hour && l.IsUnstored == isUnstored })
 	if i < 0 {
 		if len(p.loads) == maxLoads { // the two oldest become one
 			p.loads[1].From, p.loads[1].To = min(p.loads[0].From, p.loads[1].From), max(p.loads[0].To, p.loads[1].To)
 			p.loads = slices.Delete(p.loads, 0, 1)
 		}
-		i, p.loads = len(p.loads), append(p.loads, load{e.At, e.At, e.Now / hour, isUnstored})
+		i, p.loads = len(p.loads), append(p.loads, load{e.At, e.At, e.Now, isUnstored})
 	}
 	p.loads[i].From, p.loads[i].To = min(p.loads[i].From, e.At), max(p.loads[i].To, e.At)
 }
@@ -58,6 +59,23 @@ func (s *Store) Covers(e *Event, keptFrom int64) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return slices.ContainsFunc(p.loads, func(l load) bool {
-		return l.From <= e.At && e.At <= l.To && (l.Hour*hour < keptFrom || l.IsUnstored && l.Hour*hour < known)
+		return l.From <= e.At && e.At <= l.To && (l.At < keptFrom || l.IsUnstored && l.At < known)
 	})
+}
+
+// Unrecorded returns the period after a time whose payments the store has, but the decisions from keptFrom on do not. from
+// is not before until if there is none.
+func (s *Store) Unrecorded(start, keptFrom int64) (from, until int64) {
+	p := &s.periods
+	if from, until = max(start, p.liveSince.Load()), keptFrom; from >= until {
+		from, until = math.MaxInt64, 0
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, l := range p.loads {
+		if l.To >= start && (l.At < keptFrom || l.IsUnstored) {
+			from, until = min(from, max(start, l.From)), max(until, l.To+1)
+		}
+	}
+	return from, until
 }

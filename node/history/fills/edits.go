@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/rules"
 )
 
@@ -33,22 +34,27 @@ func (k *Keeper) Loss(ctx context.Context, r rules.Replacement, factsSince int64
 	k.mu.Lock()
 	old, existing, wasDropped := k.counters[r.Old.ID], k.counters[r.New.ID], k.manifest.Dropped[r.New.ID] != 0
 	k.mu.Unlock()
-	if old == nil || old.Store() == nil {
+	store := storeOf(old)
+	if store == nil || wasDropped && k.isSaved(r.New.ID) {
 		return 0, 0, nil
 	}
-	now := k.now()
-	from = max(old.Store().Since(0), r.Old.Window.Start(now), r.New.Window.Start(now))
-	if until = now; wasDropped || from >= now {
-		return 0, 0, nil
-	}
+	keptFrom := k.now()
+	start := max(r.Old.Window.Start(keptFrom), r.New.Window.Start(keptFrom))
 	if k.env.Config.Decisions.AreStored() {
-		if until, err = k.Histories.CompleteSince(ctx, from); err != nil {
+		if keptFrom, err = k.Histories.CompleteSince(ctx, start); err != nil {
 			return 0, 0, err
 		}
 	}
-	until = max(min(until, k.logSince()), factsSince)
-	if existing != nil && existing.Store() != nil { // it has run beside the old one
-		until = min(until, existing.Store().Since(0))
+	from, until = store.Unrecorded(start, max(min(keptFrom, k.logSince()), factsSince))
+	if beside := storeOf(existing); beside != nil { // it has run beside the old one
+		until = min(until, beside.Since(0))
 	}
 	return from, until, nil
+}
+
+func storeOf(c *counter) *check.CounterStore {
+	if c == nil {
+		return nil
+	}
+	return c.Store()
 }

@@ -26,13 +26,18 @@ func addPayment(c *apiv1.Count, key uint64, payee uint8) {
 func (p *markedPayment) addTo(t *apiv1.Tally) {
 	addPayment(t.All, p.key, p.payeeGroup)
 	for _, result := range []outcome.Result{p.authorization, p.finding} {
-		if result != outcome.None {
-			addPayment(outcomeCounts(t)[result-1], p.key, p.payeeGroup)
+		if result == outcome.Reversed { // no money has moved either
+			result = outcome.Declined
+		}
+		if i := slices.Index(talliedResults, result); i >= 0 {
+			addPayment(outcomeCounts(t)[i], p.key, p.payeeGroup)
 		}
 	}
 }
 
-// outcomeCounts returns a tally's per-outcome counts, in the order of [outcome.Names].
+var talliedResults = []outcome.Result{outcome.Approved, outcome.Declined, outcome.ChargedBack, outcome.ConfirmedFraud, outcome.ConfirmedGood}
+
+// outcomeCounts returns a tally's per-outcome counts, in the order of talliedResults.
 func outcomeCounts(t *apiv1.Tally) []*apiv1.Count {
 	return []*apiv1.Count{t.Approved, t.Declined, t.ChargedBack, t.ConfirmedFraud, t.ConfirmedGood}
 }

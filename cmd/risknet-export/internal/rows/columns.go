@@ -114,7 +114,7 @@ type Outcome struct {
 	DecisionID string `json:"decision_id" parquet:"decision_id"`
 	// The decision's transaction id.
 	TransactionID string `json:"transaction_id" parquet:"transaction_id"`
-	// An authorization (`approved` or `declined`), or a finding (`charged_back`, `dispute_won`, `confirmed_fraud` or
-	// `confirmed_good`).
+	// An authorization (`approved`, `declined` or `reversed`), or a finding (`charged_back`, `dispute_won`,
+	// `confirmed_fraud` or `confirmed_good`).
 	Result string `json:"result" parquet:"result,dict"`
 }

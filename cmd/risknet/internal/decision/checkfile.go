@@ -59,7 +59,7 @@ func checkFile(cmd *cobra.Command, c *client.Client, o shared.CheckOptions) erro
 			i18n.Count(n, "row"))
 	}
 	notes.print(cmd)
-	noteLoad(cmd, &load)
+	noteLoad(cmd, load.Counts)
 	cli.NoteZone(cmd, c, lines.AssumedZone())
 	if err := out.Rows.Finish(err); err != nil {
 		return err

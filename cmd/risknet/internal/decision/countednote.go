@@ -29,7 +29,7 @@ func noteCountedRows(cmd *cobra.Command, flags *apiv1.Payment, columns []client.
 }
 
 // noteLoad says how many rows were taken as history, and how many as payments that are still to be made.
-func noteLoad(cmd *cobra.Command, l *client.Load) {
+func noteLoad(cmd *cobra.Command, l client.LoadCounts) {
 	history := l.Paid + l.Failed + l.Assumed
 	if history == 0 {
 		return

@@ -62,7 +62,7 @@ func newDecisionOutcomeCommand() *cobra.Command {
 		Use:   "outcome [RESULT] --transaction T|--decision ID|--file FILE",
 		Short: "Record payment outcomes, such as approved or confirmed as fraud",
 		Long: `Records the outcome of one payment, or of all payments in a file. RESULT is either the result of the
-authorization (approved, declined) or a later finding (charged_back, confirmed_fraud,
+authorization (approved, declined, reversed) or a later finding (charged_back, confirmed_fraud,
 confirmed_good). A payment can have both: a finding does not replace the authorization result.
 
 The result dispute_won ends a chargeback, and leaves a confirmed fraud as it is.
