@@ -40,10 +40,15 @@ func TestPhasesOfAPaymentCountOnceWithinAWeek(t *testing.T) {
 		r.advise(q)
 		r.now += hours * hourMillis
 		r.nodes[0].VelocityCounters().SweepPayments(r.now)
-		q.Payment.Phase = risk.PhaseIn
+		phone := Subject{Role: risk.RolePayer, Kind: risk.KindPhone, Asked: []risk.TokenLookup{{Kind: risk.KindPhone, Token: risk.Token{7}}}}
+		q.Payment.Phase, q.Subjects = risk.PhaseIn, append(q.Subjects, phone)
 		r.advise(q)
 		r.advise(q)
 		r.want(want, want*300)
+		next := r.transfer(2, 1)
+		if next.Subjects[0] = phone; r.read(next).Amount != 300 {
+			t.Errorf("after %d hours, the phone of the in has %+v", hours, next.Facts().Counters)
+		}
 	}
 }
 

@@ -1,6 +1,8 @@
 package check
 
 import (
+	"slices"
+
 	"github.com/risknet/risknet/check/internal/attempts"
 	"github.com/risknet/risknet/check/internal/counters"
 	"github.com/risknet/risknet/risk"
@@ -29,7 +31,7 @@ func (w *workspace) describePayment(q *Query) {
 	case w.isAboutPayment(p): // a look-up of a counted payment must not see that payment either
 		w.record.kinds = ofPayments
 	case w.phase == risk.PhasePost && !p.IsRefund && p.TransactionID != "": // nor must a check before settlement
-		w.attempt.At, w.attempt.IsLater = 0, true
+		w.attempt.At, w.attempt.IsIn, w.attempt.IsLater = 0, true, true
 	default:
 		return
 	}
@@ -146,6 +148,9 @@ func (w *workspace) identifyPayment(q *Query) {
 	if w.earlier.Stamp != 0 {
 		e.Earlier = earlierOf(&w.earlier)
 		e.State |= stateIf(w.earlier.IsSettledFor(&w.attempt), counters.IsSettled)
+		if w.now-w.earlier.FirstAt() > firstDay {
+			w.record.wasCounted = w.subjectsOfEarlier(q)
+		}
 		return
 	}
 	if p := &q.Payment; w.record.kinds == 0 && w.attempt.Order != 0 && 0 < p.Time && p.Time < w.now-firstDay {
@@ -162,6 +167,19 @@ func (w *workspace) identifyPayment(q *Query) {
 		}
 	}
 	e.State |= counters.IsFirst
+}
+
+// subjectsOfEarlier returns a bit for each subject that the earlier checks had, as far as their attempt can tell. The counters
+// remember that only for a day.
+func (w *workspace) subjectsOfEarlier(q *Query) (subjects uint32) {
+	for i := range q.Subjects {
+		var one attempts.Identifiers
+		s := &q.Subjects[i]
+		if one.Add(s.Role, s.Kind, w.countedHash(q, i)); !slices.Contains(w.attempt.Parties[:], one[0]) || slices.Contains(w.earlier.Parties[:], one[0]) {
+			subjects |= 1 << i
+		}
+	}
+	return subjects
 }
 
 // takeTurn keeps other checks of the same order or payer waiting until this one is counted. Or they would all

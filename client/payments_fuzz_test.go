@@ -28,20 +28,20 @@ func FuzzPayments(f *testing.F) {
 	}
 	formats := []Format{FormatCSV, FormatNDJSON, FormatValues}
 	f.Fuzz(func(t *testing.T, text string, format uint8) {
-		options := PaymentRowOptions(RowOptions{Format: formats[int(format)%len(formats)], Identity: "ip"})
+		options := WithResultFields(PaymentRowOptions(RowOptions{Format: formats[int(format)%len(formats)], Identity: "ip"}))
 		rows, err := NewRowReader(strings.NewReader(text), options)
 		if err != nil {
 			return
 		}
-		checker, err := (&Checker{}).withAmountUnit(rows)
+		checker, err := (&Checker{Template: Question{IsPast: true}}).withAmountUnit(rows)
 		if err != nil {
 			return
 		}
 		run := &checkRun{Checker: checker, columns: rows.Columns, sameFieldPairs: columnsSharingField(rows.Columns)}
 		run.keys.Store(keys)
-		b := &batch{ready: make(chan struct{})}
+		b, load := &batch{ready: make(chan struct{})}, &Load{}
 		for row, err := rows.Next(); err == nil; row, err = rows.Next() {
-			b.rows = append(b.rows, row)
+			b.rows, b.loaded = append(b.rows, row), append(b.loaded, load.readRow(rows.Columns, &row))
 		}
 		count := len(b.rows)
 		run.prepare(b)

@@ -120,10 +120,11 @@ func (a *Attempt) IsAliveAt(now int64) bool { return max(now-a.FirstAt(), a.Firs
 // isNear reports whether a check's time fits the attempt. Rows that are loaded together may be months apart.
 func (a *Attempt) isNear(c *Check) bool {
 	window := day
-	if c.IsIn && (a.awaitsIn() || a.life() > day) {
-		window = week
+	if c.IsIn {
+		window = a.life()
 	}
-	return c.At == 0 && c.IsLater || max(c.At-a.At(), a.At()-c.At) <= window+second
+	isNear := func(x, y int64) bool { return max(x-y, y-x) <= window }
+	return isNear(c.Now, a.FirstAt()) && (c.At == 0 && c.IsLater || isNear(c.At/second*second, a.At()))
 }
 
 func (a *Attempt) hasAmount(amount int64) bool { return slices.Contains(a.Amounts[:], amount) }

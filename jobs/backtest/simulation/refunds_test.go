@@ -11,7 +11,7 @@ import (
 var (
 	paymentRows = []string{
 		"transaction_id,time,payer,payee,amount_decimal,fraud",
-		"T-1,2026-03-01 10:00,1,shop,50,1",
+		"T-1,2026-03-01 10:00,1,shop,50,Chargeback",
 		"T-2,2026-03-01 10:30,1,shop,50,0",
 		"T-3,2026-03-20 10:00,2,shop,50,1",
 	}
