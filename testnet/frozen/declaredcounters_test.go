@@ -73,7 +73,7 @@ func TestHubsCountersDecideAlikeAfterAnUpgrade(t *testing.T) {
 	n.awaitOutput(`"advice":"allow"`, newProgram, institutions[small], pay("after", "50000")...)
 }
 
-func TestDeclaredCountersAreSharedWithAReleasedSibling(t *testing.T) {
+func TestCounterThatBeginsDuringTheUpgradeHasThePaymentsOfBothNodes(t *testing.T) {
 	t.Parallel()
 	oldProgram, newProgram := upgradePrograms(t)
 	n := startSiblings(t, oldProgram)
@@ -84,17 +84,18 @@ func TestDeclaredCountersAreSharedWithAReleasedSibling(t *testing.T) {
 		command := "check --subject payer.phone=13906030001 --currency CNY -o json --amount " + amount
 		return append(strings.Fields(command), "--transaction-id", id, "--endpoint", n.nodes[node].API)
 	}
-	wantLeft := func(amount string) {
+	wantLeft := func(amount string, nodes ...int) {
 		t.Helper()
-		for _, node := range []int{upgraded, old} {
+		for _, node := range nodes {
 			await.Condition(t, n.nodes[node].Name+" offers "+amount, func() bool {
 				out, _ := n.run(oldProgram, "member-1", payAt(node, "too-much", "200000")...) // limit has an exit code
 				return strings.Contains(out, `"limit_amount":`+amount+"}")
 			})
 		}
 	}
-	wantLeft("100000")
+	wantLeft("100000", old)
 	n.wantResult(oldProgram, "member-1", "", payAt(upgraded, "new", "10000")...)
 	n.wantResult(oldProgram, "member-1", "", payAt(old, "old", "20000")...)
-	wantLeft("70000")
+	n.restartNode(old, newProgram)
+	wantLeft("70000", upgraded, old)
 }

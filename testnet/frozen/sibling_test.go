@@ -150,7 +150,7 @@ on_error: {pre: step_up, in: step_up, post: observe}
 rules:
   - id: grey-payee
     phase: [pre, in]
-    when: '"grey" in payee.lists && payee.refund_count_7d < 3'
+    when: '"grey" in payee.lists && payee.habit_payments < 3000'
     advice: limit
     limit: "%d"
     brake: off

@@ -24,9 +24,10 @@ func TestOutcomesWaitUntilTheSiblingIsUpgraded(t *testing.T) {
 			"--transaction-id", id, "--amount", amount, "--currency", "CNY", "-o", "json",
 		}
 	}
+	fresh := []int{old} // the other is stale for limits until both are upgraded
 	wantLeft := func(amount string) {
 		t.Helper()
-		for _, node := range []int{upgraded, old} {
+		for _, node := range fresh {
 			await.Condition(t, n.nodes[node].Name+" offers "+amount, func() bool {
 				out, _ := n.run(oldProgram, "member-1", checkAt(node, "too-much", "200000")...) // limit has an exit code
 				return strings.Contains(out, `"limit_amount":`+amount+",") && !strings.Contains(out, "too few payments")
@@ -55,6 +56,7 @@ func TestOutcomesWaitUntilTheSiblingIsUpgraded(t *testing.T) {
 	report("waits", "declined")
 	wantLeft("65000")
 	n.restartNode(old, newProgram)
+	fresh = append(fresh, upgraded)
 	wantLeft("70000")
 	pay(upgraded, "two-cards", "30000", secondCard)
 	wantLeft("40000")
