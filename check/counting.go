@@ -318,8 +318,9 @@ func (w *workspace) fitOf(q *Query, c *usedCounter) (fit conditionFit) {
 	definition.Condition.Decide(&w.facts, &c.decision)
 	fit.qualifies = len(c.decision.Fired)+len(c.decision.Failed) > 0
 	if isIn := w.facts.Payment.Phase != risk.PhasePre; !c.Only.IsSetback() {
+		followsPre := isIn && e.Earlier.State != 0 && !e.State.Has(counters.IsOutcome)
 		fit.isTentative = fit.qualifies && !isIn && definition.LacksField(&w.facts)
-		fit.refutes = !fit.qualifies && isIn && e.Earlier.State != 0 && !e.State.Has(counters.IsOutcome)
+		fit.refutes = !fit.qualifies && followsPre && !definition.LacksField(&w.facts)
 	}
 	w.facts.Own = own
 	clear(c.decision.Unknown) // release the strings of the caller's query

@@ -61,7 +61,7 @@ func (w *workspace) isCovered(c *usedCounter) bool {
 		r.isCovered = true
 		return true
 	}
-	if r.kinds == ofPayments || e.State.Has(counters.IsFirst) {
+	if e.State.Has(counters.IsFirst) || !e.State.Has(counters.IsRow) {
 		c.store.NotePeriod(e, r.isUnstored)
 	}
 	return false

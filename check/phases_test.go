@@ -82,6 +82,16 @@ func TestFieldThatAPreLacksIsDecidedByItsIn(t *testing.T) {
 	}
 }
 
+func TestInThatLacksAFieldTakesNoPaymentOutOfALimit(t *testing.T) {
+	r := newCounterRun(t, `{by: payer, where: 'payment.mcc == "7995" && payment.country != "CN"', only: paid, window: 30d}`)
+	q := r.transfer(1, 300)
+	q.Payment.Phase, q.Payment.MCC = risk.PhasePre, "7995"
+	r.advise(q)
+	q.Payment.Phase, q.Payment.MCC = risk.PhaseIn, ""
+	r.advise(q)
+	r.want(1, 300)
+}
+
 func TestMoreIdentifiersMakeNoKnownPayeeNew(t *testing.T) {
 	r := newCounterRun(t, "{by: [payer, payee], window: 30d}")
 	pay := func(kinds ...risk.Kind) rules.Reading {

@@ -37,7 +37,7 @@ func TestHubsCountersDecideAlikeAfterAnUpgrade(t *testing.T) {
 	}
 	var rows strings.Builder
 	rows.WriteString("transaction_id,amount,currency,payer.phone\n")
-	for i := range 40_000 { // more than the small node can count
+	for i := range 80_000 { // more than the small node can count
 		fmt.Fprintf(&rows, "R-%d,100,CNY,%d\n", i, 13907000000+i)
 	}
 	n.writeFile("rows.csv", rows.String())

@@ -107,7 +107,7 @@ type Event struct {
 
 	ReadsOnlyDistinct bool
 	// IsTentative is set for a pre that meets the counter's condition while it lacks a field of it. That holds unless an in
-	// of the payment fails the condition, which Refutes says.
+	// with all those fields fails the condition, which Refutes says.
 	IsTentative, Refutes bool
 	// Party is the hash of the identifier for distinct, or 0. With Names, StandIn is the one that it may replace.
 	Party, StandIn uint64
@@ -156,8 +156,12 @@ func (e *entry) isAbout(event *Event) bool {
 }
 
 // assumed returns the entry that the event's payment had before it was forgotten.
-func (e *Event) assumed() entry {
-	return entry{tag: e.id()<<stateBits | uint64(e.Earlier.State|sighted), seen: e.Earlier.Since, at: e.Earlier.At, amount: e.Earlier.Amount}
+func (e *Event) assumed(only rules.Only) entry {
+	state := e.Earlier.State
+	if state.countsIn(only) {
+		state |= sighted
+	}
+	return entry{tag: e.id()<<stateBits | uint64(state), seen: e.Earlier.Since, at: e.Earlier.At, amount: e.Earlier.Amount}
 }
 
 // after returns the entry after an event. Each field is a maximum over the events, so neither their order nor a

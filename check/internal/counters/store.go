@@ -112,7 +112,7 @@ func (s *Store) find(sh *shard, e *Event) (found entry, stored *entry) {
 	case stored != nil && stored.isAbout(e):
 		return *stored, stored
 	case e.Earlier.State != 0 && (stored != nil || sh.recent.mayHaveForgotten(e.Earlier.Since, s.recentExpiry(e.Now))):
-		return e.assumed(), stored
+		return e.assumed(s.shape.Only), stored
 	case s.isConverted && e.Now <= sh.recent.floor && s.shape.Only.IsSetback() && sh.tilesOf(e.Subject).has(e):
 		return entry{}.after(e, s.shape.Only), stored // the old files have this record
 	}
