@@ -216,11 +216,11 @@ func (m *model) add(q *Query, now int64) *modelPayment {
 		} else if party := counterpartyOf(q, i); party != e.party {
 			e.standIn, e.party = e.party, party
 		}
-		m.weigh(s, e, oldAmount, -1, now)
+		m.weigh(s, e, oldAmount, -1, countingTime(q, now))
 		if e.isUsual, e.isSign = p.isUsual, p.isSign; moves {
 			e.at = now
 		}
-		m.weigh(s, e, p.amount, 1, now)
+		m.weigh(s, e, p.amount, 1, countingTime(q, now))
 	}
 	return p
 }
