@@ -6,7 +6,7 @@ func (a *Attempt) fit(c *Check) int {
 	switch {
 	case a.Has(Approved) && !c.IsLater && a.isNotifiedAgain(c):
 		return 1 // any open attempt fits better
-	case a.Has(Approved) && !c.IsLater && !(c.IsIn && a.awaitsIn() && a.Amount() == 0):
+	case a.Has(Approved) && !c.IsLater && (!c.IsIn || !a.awaitsIn() || a.Amount() != 0):
 		return 0
 	case a.hasAmount(c.Amount):
 		fit = 4
