@@ -278,10 +278,13 @@ func (q *Question) appendCheck(data []byte, k *Keyring, scratch []risk.TokenLook
 	if q.NoSubjects {
 		data = appendNumber(data, 7, 1)
 	}
+	if q.IsPast {
+		data = appendNumber(data, 8, 1)
+	}
 	if q.IsLookUp {
 		data = appendNumber(data, 10, 1)
 	}
-	return closeField(data, check), scratch
+	return closeField(appendText(data, 11, q.history), check), scratch
 }
 
 func (k *Keyring) appendSubject(
