@@ -216,11 +216,15 @@ func (m *model) add(q *Query, now int64) *modelPayment {
 		} else if party := counterpartyOf(q, i); party != e.party {
 			e.standIn, e.party = e.party, party
 		}
-		m.weigh(s, e, oldAmount, -1, countingTime(q, now))
+		clock := countingTime(q, now)
+		if q.Facts().ByKind[s.kind].Moves.Payments == 0 { // a habit that has ended since a row's time may have been swept
+			clock = now
+		}
+		m.weigh(s, e, oldAmount, -1, clock)
 		if e.isUsual, e.isSign = p.isUsual, p.isSign; moves {
 			e.at = now
 		}
-		m.weigh(s, e, p.amount, 1, countingTime(q, now))
+		m.weigh(s, e, p.amount, 1, clock)
 	}
 	return p
 }
