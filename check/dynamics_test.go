@@ -18,7 +18,7 @@ func TestWindowsEndOnTime(t *testing.T) {
 			p.pay(1, 175, "")
 		}
 		for w, length := range windowLengths {
-			for after, count := range map[time.Duration]int64{0: payments, length - time.Millisecond: payments, length + length/8*eighths: 0, 100 * length: 0} {
+			for after, count := range map[time.Duration]int64{0: payments, length: payments, length + length/8*eighths + time.Millisecond: 0, 100 * length: 0} {
 				p.clock = startTime + after.Milliseconds()
 				if m := p.facts(1); m.Count[w] != count || m.Amount[w] != count*175 {
 					t.Errorf("%s: after %v there are %d payments of %d, want %d", rules.WindowNames[w], after, m.Count[w], m.Amount[w], count)

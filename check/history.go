@@ -15,8 +15,8 @@ type History struct {
 	IsUnstored bool
 }
 
-// HistoryState reports what the last check of q has found: that the node had the row's payment already, or that a
-// counter has skipped the row. The result of a known payment must come as an outcome.
+// HistoryState reports whether the node already had the payment of q's last check, and whether a counter skipped it.
+// The result of a known payment must be sent as an outcome.
 func (q *Query) HistoryState() (isKnown, isCovered bool) {
 	r := &q.work.record
 	return r.kinds == ofPayments && !r.event.State.Has(counters.IsFirst), r.isCovered

@@ -62,14 +62,10 @@ func (w *workspace) readCounter(c *usedCounter) (hasLost bool) {
 	} else if c.Only == rules.Paid && w.prefersOtherMidnight(c) {
 		return false
 	}
-	for uses := c.uses; len(uses) > 0; {
-		keys := 1 // the uses of one identifier under older token keys follow that of the newest
-		for keys < len(uses) && uses[keys].isOlder {
-			keys++
-		}
+	for uses, rest := cutIdentifier(c.uses); len(uses) > 0; uses, rest = cutIdentifier(rest) {
 		if uses[0].isRead {
 			var v counters.Values
-			if w.readIdentifier(c, uses[:keys], &v); c.IsBuiltIn {
+			if w.readIdentifier(c, uses, &v); c.IsBuiltIn {
 				w.mergeBuiltIn(c, &uses[0], &v)
 			} else {
 				mergeReading(merged, &v.Reading)
@@ -79,12 +75,20 @@ func (w *workspace) readCounter(c *usedCounter) (hasLost bool) {
 			}
 			hasLost = hasLost || v.IsIncomplete
 		}
-		uses = uses[keys:]
 	}
 	if merged != nil && merged.Present && merged.Count == 0 && c.Only != rules.Paid {
 		merged.SinceLast = c.Window.Millis / 1000 // the decision must show what a rule reads
 	}
 	return hasLost
+}
+
+// cutIdentifier splits off the uses of the first identifier. Its uses under older token keys follow that of the newest.
+func cutIdentifier(uses []counterUse) (first, rest []counterUse) {
+	keys := min(1, len(uses))
+	for keys < len(uses) && uses[keys].isOlder {
+		keys++
+	}
+	return uses[:keys], uses[keys:]
 }
 
 // maxLinks is more token keys than a window has.

@@ -60,6 +60,20 @@ func (c *Checker) Recount(q *Query, given *risk.Verdict, facts *rules.Facts) (is
 	if q.validate() != nil {
 		return true // the node would have refused it
 	}
+	w := c.beginRecount(q, given)
+	defer w.endTurn()
+	reasons := len(given.Reasons)
+	w.setVelocity(q, facts != nil)
+	isComplete = len(given.Reasons) == reasons // only fullMemoryNote can be added here
+	given.Reasons = given.Reasons[:reasons]
+	w.countPayment(q)
+	if facts != nil {
+		w.raiseStoredCounters(facts)
+	}
+	return isComplete
+}
+
+func (c *Checker) beginRecount(q *Query, given *risk.Verdict) *workspace {
 	if q.work == nil {
 		q.work = &workspace{}
 	}
@@ -72,16 +86,7 @@ func (c *Checker) Recount(q *Query, given *risk.Verdict, facts *rules.Facts) (is
 	}
 	w.selectRules(w.view, q, w.now)
 	w.resetVelocity()
-	defer w.endTurn()
-	reasons := len(given.Reasons)
-	w.setVelocity(q, facts != nil)
-	isComplete = len(given.Reasons) == reasons // only fullMemoryNote can be added here
-	given.Reasons = given.Reasons[:reasons]
-	w.countPayment(q)
-	if facts != nil {
-		w.raiseStoredCounters(facts)
-	}
-	return isComplete
+	return w
 }
 
 func (w *workspace) raiseStoredCounters(stored *rules.Facts) {

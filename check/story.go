@@ -33,6 +33,7 @@ func CountStory(ctx context.Context, program *rules.Program, story *rules.Story,
 		now = time.UnixMilli(p.Payment.Time)
 		q := storyQuery(program, &p, strconv.Itoa(i))
 		if i == len(story.Earlier) {
+			q.Now = now.Add(time.Millisecond) // so a payment of "ago: 5m" has just left a window of 5m
 			c.Recount(q, &risk.Verdict{Advice: risk.Allow}, facts)
 			return
 		}

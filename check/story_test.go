@@ -47,3 +47,12 @@ func TestStoryCannotMultiplyALongValue(t *testing.T) {
 		t.Error("a name of 256 bytes was accepted")
 	}
 }
+
+func TestFailedStoryPrintsItsCounters(t *testing.T) {
+	const story = `[{name: a, phase: in, payment: {amount: 1, currency: CNY}, subjects: {payer.account: anna},
+  earlier: [{ago: 1h, times: 2, payment: {amount: 700}}, {ago: 24h}], want: {advice: allow}}]`
+	results, err := rules.RunTests(t.Context(), ownProgram(t, 1, "payer.amount_24h > 500, advice: deny"), []byte(story), CountStory)
+	if err != nil || !strings.Contains(results[0].Diff, "payer.amount_24h = 1400") {
+		t.Errorf("got %+v, %v", results, err)
+	}
+}

@@ -96,6 +96,8 @@ type batch struct {
 	keys    *Keyring // the keyring that made the tokens in request
 	request *apiv1.CheckBatchRequest
 	ready   chan struct{} // closed when prepare has finished
+	// recorded is nil unless the last row has a finding. The next rows wait for it, because their counters may include it.
+	recorded chan struct{}
 }
 
 // checkRun is the state of one call of Checker.Run.
@@ -171,10 +173,13 @@ func (run *checkRun) readBatches(ctx context.Context, rows *RowReader, work chan
 	for {
 		b := &batch{ready: make(chan struct{})}
 		var readErr error
-		for len(b.rows) < batchRows && readErr == nil {
+		for len(b.rows) < batchRows && readErr == nil && b.recorded == nil {
 			var row Row
 			if row, readErr = rows.Next(); readErr == nil {
 				b.rows, b.loaded = append(b.rows, row), append(b.loaded, run.Load.readRow(rows.Columns, &row))
+				if b.loaded[len(b.loaded)-1].hasFinding() && run.Rows != RowsArePending {
+					b.recorded = make(chan struct{}, 1)
+				}
 			}
 		}
 		if len(b.rows) > 0 {
@@ -385,6 +390,12 @@ func (run *checkRun) sendOne(ctx context.Context, stream apiv1.Checks_CheckStrea
 			request.Facts = b.questions[i].factsFor(run.isOwnNode)
 		}
 		_ = stream.Send(b.request)
+		if b.recorded != nil {
+			select {
+			case <-b.recorded:
+			case <-ctx.Done():
+			}
+		}
 	}
 }
 
@@ -423,6 +434,9 @@ func (run *checkRun) receive(ctx context.Context, stream apiv1.Checks_CheckStrea
 		}
 		if err := run.reportResults(ctx, b); err != nil {
 			return err
+		}
+		if b.recorded != nil {
+			b.recorded <- struct{}{}
 		}
 	}
 	for _, answer := range b.answers {

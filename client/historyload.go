@@ -147,7 +147,7 @@ func (r *loadedRow) outcomes(q *Question, answer *apiv1.CheckResponse) (list []*
 	if isKnown && q.history != apiv1.PaidHistory {
 		add(q.history, 0)
 	}
-	if r.finding != paymentoutcome.None && r.finding != paymentoutcome.ConfirmedGood {
+	if r.hasFinding() {
 		add(r.finding.String(), cmp.Or(r.reportedAt, r.at, q.Payment.GetTimeMs()))
 	}
 	return list

@@ -93,6 +93,11 @@ func (r *rowResult) add(name, text string) {
 	}
 }
 
+// hasFinding reports whether the row has a finding to record.
+func (r *rowResult) hasFinding() bool {
+	return r.finding != paymentoutcome.None && r.finding != paymentoutcome.ConfirmedGood
+}
+
 // history returns the value for [apiv1.CheckRequest.History].
 func (r *rowResult) history(taken RowsAre, isOld bool) (string, error) {
 	switch {
@@ -147,14 +152,14 @@ func (s *paymentSteps) add(columns []Column, row *Row, step listfile.Steps) (pai
 	}
 	s.more[key] = rows
 	const maxSteps = 64 // keeps the cost linear if many rows share an id
-	paid := rows[max(0, i-maxSteps)]
+	paid, isStep := rows[max(0, i-maxSteps)], false
 	for _, r := range rows[max(0, i-maxSteps)+1 : i+1] {
-		if r.at-paid.at > payment.RepeatWindowMillis && !r.step.CanFollow(paid.step) {
+		if isStep = r.step.CanFollow(paid.step); !isStep && r.at-paid.at > payment.RepeatWindowMillis {
 			paid = r
 		}
 		paid.step |= r.step
 	}
-	if at-paid.at <= payment.RepeatWindowMillis { // the node recognizes it
+	if !isStep { // a new payment, or a retry that the node recognizes
 		return at
 	}
 	return paid.at

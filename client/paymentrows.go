@@ -13,6 +13,9 @@ import (
 // WithResultFields returns a copy of the options for a file of payments that also reads what has happened to them.
 func WithResultFields(o RowOptions) RowOptions { return withMoreFields(o, resultFields) }
 
+// WithStatusField is like [WithResultFields], but reads only the status.
+func WithStatusField(o RowOptions) RowOptions { return withMoreFields(o, resultFields[:1]) }
+
 func withTypeFields(o RowOptions) RowOptions { return withMoreFields(o, listfile.TypeFields) }
 
 func withMoreFields(o RowOptions, fields []listfile.Field) RowOptions {

@@ -42,6 +42,13 @@ func (c *Client) CountHits(ctx context.Context, in *apiv1.CountHitsRequest) (*ap
 	})
 }
 
+// OpenTotal returns one page of the stored payments behind a counter's value in a decision.
+func (c *Client) OpenTotal(ctx context.Context, in *apiv1.OpenTotalRequest) (*apiv1.OpenedTotal, error) {
+	return callTrial(ctx, c, 1, func(ctx context.Context, node apiv1.TrialsClient) (*apiv1.OpenedTotal, error) {
+		return node.OpenTotal(ctx, in)
+	})
+}
+
 // TryRulesAtMembers lets the hub run a trial on all members' payments. Members return only counts.
 // key is one of the hub's signing keys.
 func (c *Client) TryRulesAtMembers(

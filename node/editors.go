@@ -51,6 +51,7 @@ var readerDoors = []string{
 	apiv1.Cluster_ConfirmBackup_FullMethodName,
 	apiv1.OwnData_BackupOwnData_FullMethodName,
 	apiv1.Activity_GetActivity_FullMethodName,
+	apiv1.Trials_OpenTotal_FullMethodName,
 	apiv1.Trials_TryRules_FullMethodName,
 }
 

@@ -258,6 +258,7 @@ var permissions = []Permission{
 
 	{"/risknet.v1.Trials/TryRules", scopeOwn, scopeServed, scopeNone, scopeOwn, scopeOwn},
 	{"/risknet.v1.Trials/CountHits", scopeOwn, scopeServed, scopeNone, scopeOwn, scopeOwn},
+	{"/risknet.v1.Trials/OpenTotal", scopeOwn, scopeServed, scopeNone, scopeOwn, scopeNone},
 	{"/risknet.v1.Trials/CountRefusals", scopeOwn, scopeServed, scopeNone, scopeOwn, scopeOwn},
 	{"/risknet.v1.Trials/SurveyHistory", scopeNone, scopeNone, scopeNone, scopeNone, scopeOwn},
 	{"/risknet.v1.Trials/ReadHistory", scopeNone, scopeNone, scopeNone, scopeNone, scopeOwn},

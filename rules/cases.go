@@ -68,7 +68,9 @@ func RunTests(ctx context.Context, p *Program, source []byte, count StoryCounter
 				count(ctx, p, t.story, &t.facts)
 			}
 			p.Decide(&t.facts, &r.Got)
-			r.diff = t.diff(&r.Got)
+			if r.diff = t.diff(&r.Got); t.story != nil && r.diff.String() != "" {
+				r.diff = t.withCounters(r.diff, p, &r.Got)
+			}
 			r.Diff = r.diff.String()
 		}
 		if err := ctx.Err(); err != nil {

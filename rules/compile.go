@@ -56,7 +56,8 @@ type compiledRule struct {
 	wordFieldsRead wordSet // the enumerated fields that the rule reads, such as the channel
 	words          [len(wordFields)]*fieldUsage
 	allGuards      []guard    // all guards, including those that the index evaluates
-	counters       []*Counter // the declared counters that the rule reads
+	counters       []*Counter // the counters that the rule reads
+	values         []CounterValue
 }
 
 // guard is an operand of the top-level && in a rule's condition. Evaluating a guard cannot fail.
@@ -314,11 +315,9 @@ func (c *compiler) prepare(r *Rule, checked *cel.Ast) *compiledRule {
 func (r *compiledRule) addNeededFacts(closures *closureCompiler) {
 	r.listNames = append(r.listNames, closures.listsRead()...)
 	closures.eachFact(func(f *fact) {
-		if f.isPaymentCounter {
-			r.counters = unionOfCounters(r.counters, []*Counter{f.builtInCounter(closures.table.utcOffset)})
-		}
-		if f.counter != nil {
-			r.counters = unionOfCounters(r.counters, []*Counter{f.counter})
+		if value, ok := closures.table.counterValue(f); ok {
+			r.counters = unionOfCounters(r.counters, []*Counter{value.Counter})
+			r.values = append(r.values, value)
 		}
 	})
 	r.products = r.products || closures.readsFact(func(f *fact) bool { return f.isAboutProducts })

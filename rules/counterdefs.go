@@ -126,10 +126,10 @@ type Window struct {
 
 var calendarMillis = map[string]int64{"day": dayMillis, "month": 31 * dayMillis, "year": maxWindow}
 
-// Start returns the first millisecond of the window that ends at a time.
+// Start returns the first millisecond of the window that ends at a time. A sliding window includes both ends.
 func (w *Window) Start(at int64) int64 {
 	if w.Calendar == "" {
-		return at - w.Millis + 1
+		return at - w.Millis
 	}
 	local := at + w.OffsetMillis
 	days := int64(1)

@@ -3,6 +3,7 @@ package rules
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"maps"
 	"slices"
 	"strconv"
@@ -11,6 +12,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -61,6 +63,18 @@ func (reader *yamlReader) readStory(p *Program, fields map[string]*yaml.Node, f 
 	}
 	slices.SortStableFunc(s.Earlier, func(a, b StoryPayment) int { return cmp.Compare(a.Payment.Time, b.Payment.Time) })
 	return s
+}
+
+// withCounters adds to a failed story the counter values that the wanted and the matched rules have read.
+func (t *test) withCounters(diff i18n.Text, p *Program, got *Decision) i18n.Text {
+	var values i18n.List
+	for _, v := range p.ValuesRead(slices.Concat(t.rules, t.shadow, t.failed, ruleIDs(slices.Concat(got.Fired, got.Shadow, got.Failed)))) {
+		values = append(values, fmt.Sprint(v.fact.name, " = ", v.In(&t.facts)))
+	}
+	if len(values) == 0 {
+		return diff
+	}
+	return i18n.Textf("%s; the rules read %s", diff, values)
 }
 
 func (reader *yamlReader) length(n *yaml.Node, label string) int64 {

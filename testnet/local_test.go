@@ -2,6 +2,7 @@ package testnet
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -81,7 +82,7 @@ func startWithOptions(t *testing.T, o Options) *network {
 	if testing.Verbose() {
 		log = slog.New(slog.NewTextHandler(t.Output(), nil))
 	}
-	o.Dir, o.Now = quicktests.Dir(t), time.Now()
+	o.Dir, o.Now = quicktests.Dir(t), cmp.Or(o.Now, time.Now())
 	if o.Rules == nil {
 		o.Rules = industry.Source
 	}

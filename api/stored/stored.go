@@ -160,17 +160,29 @@ func appendParties(parties payment.Parties, subjects []*apiv1.Subject) payment.P
 		if !payment.IsParty(role, s.NameOnly, s.Placeholder) {
 			continue
 		}
-		hasScopes := kind == risk.KindIP || kind == risk.KindDomain
-		start := len(parties)
-		for _, t := range s.Tokens { // the narrowest comes first
-			hasSameEpoch := func(id payment.Identifier) bool { return id.Epoch == t.Epoch }
-			if t.Kind != "" || hasScopes && slices.ContainsFunc(parties[start:], hasSameEpoch) {
-				continue
+		for i, t := range s.Tokens {
+			if isOwnToken(s, i) {
+				parties = append(parties, payment.Identifier{Hash: hashOf(t.Token), Epoch: t.Epoch, Role: role, Kind: kind})
 			}
-			parties = append(parties, payment.Identifier{Hash: hashOf(t.Token), Epoch: t.Epoch, Role: role, Kind: kind})
 		}
 	}
 	return parties
+}
+
+// OwnTokens returns the tokens of a subject, without those of ranges and parent domains.
+func OwnTokens(s *apiv1.Subject) (tokens []*apiv1.AskedToken) {
+	for i, t := range s.Tokens {
+		if isOwnToken(s, i) {
+			tokens = append(tokens, t)
+		}
+	}
+	return tokens
+}
+
+func isOwnToken(s *apiv1.Subject, i int) bool {
+	hasScopes := s.Kind == risk.KindIP.String() || s.Kind == risk.KindDomain.String()
+	isNarrower := func(t *apiv1.AskedToken) bool { return t.Kind == "" && t.Epoch == s.Tokens[i].Epoch } // the narrowest comes first
+	return s.Tokens[i].Kind == "" && (!hasScopes || !slices.ContainsFunc(s.Tokens[:i], isNarrower))
 }
 
 // Subject returns the subject of one of a payment's identifiers, such as its payer, or nil.

@@ -756,8 +756,8 @@ type CheckRequest struct {
 	// payment itself. It updates no counters and raises no alerts, regardless of phase and purpose.
 	// Its record can be retrieved only by decision_id.
 	LookUp bool `protobuf:"varint,10,opt,name=look_up,json=lookUp,proto3" json:"look_up,omitempty"`
-	// With past: what has happened to the payment, which then counts whatever its advice is. One of approved, declined
-	// and reversed, which the node stores as its outcome, or paid if the result is not known. A v0.10.0 node refuses it.
+	// The result of a past payment, which then counts regardless of its advice. The node stores approved, declined or
+	// reversed as the outcome. Use paid if the result is not known. It requires past, and a v0.10.0 node refuses it.
 	History       string `protobuf:"bytes,11,opt,name=history,proto3" json:"history,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -948,8 +948,8 @@ type CheckResponse struct {
 	// and did not run your own rules.
 	WithoutOwnRules bool `protobuf:"varint,29,opt,name=without_own_rules,json=withoutOwnRules,proto3" json:"without_own_rules,omitempty"`
 	// Only for a check with history. "known": the node had the payment already, so report its result as an outcome.
-	// "covered": a counter has skipped it, because it has that period, whose decisions are gone. "unstored": it has
-	// counted, but storing its decision would have displaced others.
+	// "covered": a counter skipped the payment, because it already includes that period, and the decisions are deleted.
+	// "unstored": the payment was counted, but its decision was not stored, because it would have displaced others.
 	HistoryNote   string `protobuf:"bytes,30,opt,name=history_note,json=historyNote,proto3" json:"history_note,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -3,6 +3,7 @@ package apiv1
 import (
 	"iter"
 	"slices"
+	"strings"
 )
 
 // The values of CounterFill.State.
@@ -41,4 +42,33 @@ func (x *Decision) CounterValues() map[string]int64 {
 		}
 	}
 	return values
+}
+
+// CounterValues returns the built-in counters by names such as count_1h.
+func (x *Facts) CounterValues() map[string]int64 {
+	values := map[string]int64{
+		"habit_payments": x.HabitPayments, "habit_mean": x.HabitMean, "habit_spread": x.HabitSpread, "excess": x.Excess,
+		"signs_7d": x.Signs, "paid_count_today": x.PaidCountToday, "paid_amount_today": x.PaidAmountToday,
+	}
+	byWindow := map[string][]int64{
+		"count_": x.Count, "amount_": x.Amount, "parties_": x.Parties, "declined_count_": x.DeclinedCount,
+		"fraud_count_": x.FraudCount, "refund_count_": x.RefundCount, "refund_amount_": x.RefundAmount,
+	}
+	windows := [...]string{"1m", "10m", "1h", "24h", "7d", "30d"}
+	for name, counts := range byWindow {
+		for i, n := range counts[:min(len(counts), len(windows))] {
+			values[name+windows[i]] = n
+		}
+	}
+	return values
+}
+
+// CounterValue returns a value of a declared counter, or a built-in one such as payer.count_1h.
+func (x *Decision) CounterValue(name string) int64 {
+	for _, f := range x.Facts {
+		if fact, ok := strings.CutPrefix(name, f.About+"."); ok && f.CounterValues()[fact] != 0 {
+			return f.CounterValues()[fact]
+		}
+	}
+	return x.CounterValues()[name]
 }

@@ -68,7 +68,7 @@ type Decision struct {
 	OutcomesDeleted bool `protobuf:"varint,19,opt,name=outcomes_deleted,json=outcomesDeleted,proto3" json:"outcomes_deleted,omitempty"`
 	// The declared counters whose identifiers the check had, as rules have read them.
 	Counters []*CounterReading `protobuf:"bytes,20,rep,name=counters,proto3" json:"counters,omitempty"`
-	// The check was a row of loaded history. It counts as what has happened to it, and its advice had no effect.
+	// The check was a row of loaded history. It counts by its recorded result, and its advice had no effect.
 	History bool `protobuf:"varint,21,opt,name=history,proto3" json:"history,omitempty"`
 	// The own facts that were outside their ranges. own_facts has the nearest end.
 	ClampedFacts  []string `protobuf:"bytes,22,rep,name=clamped_facts,json=clampedFacts,proto3" json:"clamped_facts,omitempty"`

@@ -51,7 +51,7 @@ func (x *Decision) HasOutcome(result string) bool {
 	}
 }
 
-// PaidHistory is the value of [CheckRequest.History] for a payment whose result is not known.
+// PaidHistory is the [CheckRequest.History] of a payment with an unknown result.
 const PaidHistory = "paid"
 
 // The values of [CheckResponse.HistoryNote].

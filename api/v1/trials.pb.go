@@ -1244,6 +1244,299 @@ func (x *RuleHits) GetShadow() *Tally {
 	return nil
 }
 
+type OpenTotalRequest struct {
+	state      protoimpl.MessageState `protogen:"open.v1"`
+	DecisionId string                 `protobuf:"bytes,1,opt,name=decision_id,json=decisionId,proto3" json:"decision_id,omitempty"`
+	// A value of a declared counter, such as own/near_limit.amount, or a built-in fact, such as payer.count_1h. For a
+	// value that is no sum, such as distinct, the total is the number of payments.
+	Name string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	// The cursor of the previous page.
+	After string `protobuf:"bytes,3,opt,name=after,proto3" json:"after,omitempty"`
+	// The page size. Zero means 20, and the maximum is 1,000.
+	Limit         uint32 `protobuf:"varint,4,opt,name=limit,proto3" json:"limit,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *OpenTotalRequest) Reset() {
+	*x = OpenTotalRequest{}
+	mi := &file_risknet_v1_trials_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *OpenTotalRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*OpenTotalRequest) ProtoMessage() {}
+
+func (x *OpenTotalRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_risknet_v1_trials_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use OpenTotalRequest.ProtoReflect.Descriptor instead.
+func (*OpenTotalRequest) Descriptor() ([]byte, []int) {
+	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *OpenTotalRequest) GetDecisionId() string {
+	if x != nil {
+		return x.DecisionId
+	}
+	return ""
+}
+
+func (x *OpenTotalRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *OpenTotalRequest) GetAfter() string {
+	if x != nil {
+		return x.After
+	}
+	return ""
+}
+
+func (x *OpenTotalRequest) GetLimit() uint32 {
+	if x != nil {
+		return x.Limit
+	}
+	return 0
+}
+
+// OpenedTotal is one page. It may be empty although another follows, because the search for a page is limited in time.
+type OpenedTotal struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The value in the decision: a number of payments, or an amount in minor units of currency. A parties_… fact has none.
+	Total    *int64 `protobuf:"varint,1,opt,name=total,proto3,oneof" json:"total,omitempty"`
+	IsAmount bool   `protobuf:"varint,2,opt,name=is_amount,json=isAmount,proto3" json:"is_amount,omitempty"`
+	Currency string `protobuf:"bytes,3,opt,name=currency,proto3" json:"currency,omitempty"`
+	// The start of the counter's window.
+	FromMs int64 `protobuf:"varint,4,opt,name=from_ms,json=fromMs,proto3" json:"from_ms,omitempty"`
+	// If the party has several identifiers, the one with the highest total decides. This is its kind.
+	Kind     string            `protobuf:"bytes,5,opt,name=kind,proto3" json:"kind,omitempty"`
+	Payments []*CountedPayment `protobuf:"bytes,6,rep,name=payments,proto3" json:"payments,omitempty"`
+	// The cursor of the next page. It is empty on the last one.
+	Next string `protobuf:"bytes,7,opt,name=next,proto3" json:"next,omitempty"`
+	// The part of the total that has no stored decision. It is negative if the node lacked payments at the time, as
+	// when a sibling was cut off. It is absent until the search has read the whole window, at the latest on the last page.
+	Unstored *int64 `protobuf:"varint,8,opt,name=unstored,proto3,oneof" json:"unstored,omitempty"`
+	// If it is not zero, decisions before this time were deleted, and the total may include them.
+	KeptFromMs int64 `protobuf:"varint,9,opt,name=kept_from_ms,json=keptFromMs,proto3" json:"kept_from_ms,omitempty"`
+	// Nodes of the institution whose decisions have not been copied yet.
+	Unreachable   []string `protobuf:"bytes,10,rep,name=unreachable,proto3" json:"unreachable,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *OpenedTotal) Reset() {
+	*x = OpenedTotal{}
+	mi := &file_risknet_v1_trials_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *OpenedTotal) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*OpenedTotal) ProtoMessage() {}
+
+func (x *OpenedTotal) ProtoReflect() protoreflect.Message {
+	mi := &file_risknet_v1_trials_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use OpenedTotal.ProtoReflect.Descriptor instead.
+func (*OpenedTotal) Descriptor() ([]byte, []int) {
+	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *OpenedTotal) GetTotal() int64 {
+	if x != nil && x.Total != nil {
+		return *x.Total
+	}
+	return 0
+}
+
+func (x *OpenedTotal) GetIsAmount() bool {
+	if x != nil {
+		return x.IsAmount
+	}
+	return false
+}
+
+func (x *OpenedTotal) GetCurrency() string {
+	if x != nil {
+		return x.Currency
+	}
+	return ""
+}
+
+func (x *OpenedTotal) GetFromMs() int64 {
+	if x != nil {
+		return x.FromMs
+	}
+	return 0
+}
+
+func (x *OpenedTotal) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *OpenedTotal) GetPayments() []*CountedPayment {
+	if x != nil {
+		return x.Payments
+	}
+	return nil
+}
+
+func (x *OpenedTotal) GetNext() string {
+	if x != nil {
+		return x.Next
+	}
+	return ""
+}
+
+func (x *OpenedTotal) GetUnstored() int64 {
+	if x != nil && x.Unstored != nil {
+		return *x.Unstored
+	}
+	return 0
+}
+
+func (x *OpenedTotal) GetKeptFromMs() int64 {
+	if x != nil {
+		return x.KeptFromMs
+	}
+	return 0
+}
+
+func (x *OpenedTotal) GetUnreachable() []string {
+	if x != nil {
+		return x.Unreachable
+	}
+	return nil
+}
+
+// CountedPayment is a payment or a refund in a total.
+type CountedPayment struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The payment's last check before the decision.
+	DecisionId    string `protobuf:"bytes,1,opt,name=decision_id,json=decisionId,proto3" json:"decision_id,omitempty"`
+	TransactionId string `protobuf:"bytes,2,opt,name=transaction_id,json=transactionId,proto3" json:"transaction_id,omitempty"`
+	// When the payment was made.
+	AtMs     int64  `protobuf:"varint,3,opt,name=at_ms,json=atMs,proto3" json:"at_ms,omitempty"`
+	Amount   int64  `protobuf:"varint,4,opt,name=amount,proto3" json:"amount,omitempty"`
+	Currency string `protobuf:"bytes,5,opt,name=currency,proto3" json:"currency,omitempty"`
+	Advice   string `protobuf:"bytes,6,opt,name=advice,proto3" json:"advice,omitempty"`
+	// Its part of the total.
+	Share         int64 `protobuf:"varint,7,opt,name=share,proto3" json:"share,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CountedPayment) Reset() {
+	*x = CountedPayment{}
+	mi := &file_risknet_v1_trials_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CountedPayment) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CountedPayment) ProtoMessage() {}
+
+func (x *CountedPayment) ProtoReflect() protoreflect.Message {
+	mi := &file_risknet_v1_trials_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CountedPayment.ProtoReflect.Descriptor instead.
+func (*CountedPayment) Descriptor() ([]byte, []int) {
+	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *CountedPayment) GetDecisionId() string {
+	if x != nil {
+		return x.DecisionId
+	}
+	return ""
+}
+
+func (x *CountedPayment) GetTransactionId() string {
+	if x != nil {
+		return x.TransactionId
+	}
+	return ""
+}
+
+func (x *CountedPayment) GetAtMs() int64 {
+	if x != nil {
+		return x.AtMs
+	}
+	return 0
+}
+
+func (x *CountedPayment) GetAmount() int64 {
+	if x != nil {
+		return x.Amount
+	}
+	return 0
+}
+
+func (x *CountedPayment) GetCurrency() string {
+	if x != nil {
+		return x.Currency
+	}
+	return ""
+}
+
+func (x *CountedPayment) GetAdvice() string {
+	if x != nil {
+		return x.Advice
+	}
+	return ""
+}
+
+func (x *CountedPayment) GetShare() int64 {
+	if x != nil {
+		return x.Share
+	}
+	return 0
+}
+
 // HubQuestion is signed by a key of the hub, so that a member knows that it is the hub that asks.
 type HubQuestion struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1259,7 +1552,7 @@ type HubQuestion struct {
 
 func (x *HubQuestion) Reset() {
 	*x = HubQuestion{}
-	mi := &file_risknet_v1_trials_proto_msgTypes[13]
+	mi := &file_risknet_v1_trials_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1271,7 +1564,7 @@ func (x *HubQuestion) String() string {
 func (*HubQuestion) ProtoMessage() {}
 
 func (x *HubQuestion) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_trials_proto_msgTypes[13]
+	mi := &file_risknet_v1_trials_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1284,7 +1577,7 @@ func (x *HubQuestion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HubQuestion.ProtoReflect.Descriptor instead.
 func (*HubQuestion) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{13}
+	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *HubQuestion) GetCall() []byte {
@@ -1324,7 +1617,7 @@ type HubCall struct {
 
 func (x *HubCall) Reset() {
 	*x = HubCall{}
-	mi := &file_risknet_v1_trials_proto_msgTypes[14]
+	mi := &file_risknet_v1_trials_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1336,7 +1629,7 @@ func (x *HubCall) String() string {
 func (*HubCall) ProtoMessage() {}
 
 func (x *HubCall) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_trials_proto_msgTypes[14]
+	mi := &file_risknet_v1_trials_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1349,7 +1642,7 @@ func (x *HubCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HubCall.ProtoReflect.Descriptor instead.
 func (*HubCall) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{14}
+	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *HubCall) GetNetworkId() []byte {
@@ -1400,7 +1693,7 @@ type MembersAnswer struct {
 
 func (x *MembersAnswer) Reset() {
 	*x = MembersAnswer{}
-	mi := &file_risknet_v1_trials_proto_msgTypes[15]
+	mi := &file_risknet_v1_trials_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1412,7 +1705,7 @@ func (x *MembersAnswer) String() string {
 func (*MembersAnswer) ProtoMessage() {}
 
 func (x *MembersAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_trials_proto_msgTypes[15]
+	mi := &file_risknet_v1_trials_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1425,7 +1718,7 @@ func (x *MembersAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MembersAnswer.ProtoReflect.Descriptor instead.
 func (*MembersAnswer) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{15}
+	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *MembersAnswer) GetTrial() *TrialResult {
@@ -1461,7 +1754,7 @@ type ListQuestionsRequest struct {
 
 func (x *ListQuestionsRequest) Reset() {
 	*x = ListQuestionsRequest{}
-	mi := &file_risknet_v1_trials_proto_msgTypes[16]
+	mi := &file_risknet_v1_trials_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1473,7 +1766,7 @@ func (x *ListQuestionsRequest) String() string {
 func (*ListQuestionsRequest) ProtoMessage() {}
 
 func (x *ListQuestionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_trials_proto_msgTypes[16]
+	mi := &file_risknet_v1_trials_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1486,7 +1779,7 @@ func (x *ListQuestionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListQuestionsRequest.ProtoReflect.Descriptor instead.
 func (*ListQuestionsRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{16}
+	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ListQuestionsRequest) GetLimit() uint32 {
@@ -1515,7 +1808,7 @@ type ListQuestionsResponse struct {
 
 func (x *ListQuestionsResponse) Reset() {
 	*x = ListQuestionsResponse{}
-	mi := &file_risknet_v1_trials_proto_msgTypes[17]
+	mi := &file_risknet_v1_trials_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1527,7 +1820,7 @@ func (x *ListQuestionsResponse) String() string {
 func (*ListQuestionsResponse) ProtoMessage() {}
 
 func (x *ListQuestionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_trials_proto_msgTypes[17]
+	mi := &file_risknet_v1_trials_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1540,7 +1833,7 @@ func (x *ListQuestionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListQuestionsResponse.ProtoReflect.Descriptor instead.
 func (*ListQuestionsResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{17}
+	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ListQuestionsResponse) GetQuestions() []*AskedQuestion {
@@ -1580,7 +1873,7 @@ type AskedQuestion struct {
 
 func (x *AskedQuestion) Reset() {
 	*x = AskedQuestion{}
-	mi := &file_risknet_v1_trials_proto_msgTypes[18]
+	mi := &file_risknet_v1_trials_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1592,7 +1885,7 @@ func (x *AskedQuestion) String() string {
 func (*AskedQuestion) ProtoMessage() {}
 
 func (x *AskedQuestion) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_trials_proto_msgTypes[18]
+	mi := &file_risknet_v1_trials_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1605,7 +1898,7 @@ func (x *AskedQuestion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskedQuestion.ProtoReflect.Descriptor instead.
 func (*AskedQuestion) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{18}
+	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *AskedQuestion) GetAtMs() int64 {
@@ -1693,7 +1986,7 @@ type CountRefusalsRequest struct {
 
 func (x *CountRefusalsRequest) Reset() {
 	*x = CountRefusalsRequest{}
-	mi := &file_risknet_v1_trials_proto_msgTypes[19]
+	mi := &file_risknet_v1_trials_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1705,7 +1998,7 @@ func (x *CountRefusalsRequest) String() string {
 func (*CountRefusalsRequest) ProtoMessage() {}
 
 func (x *CountRefusalsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_trials_proto_msgTypes[19]
+	mi := &file_risknet_v1_trials_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1718,7 +2011,7 @@ func (x *CountRefusalsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountRefusalsRequest.ProtoReflect.Descriptor instead.
 func (*CountRefusalsRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{19}
+	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *CountRefusalsRequest) GetDecisionId() string {
@@ -1756,7 +2049,7 @@ type RefusalsResult struct {
 
 func (x *RefusalsResult) Reset() {
 	*x = RefusalsResult{}
-	mi := &file_risknet_v1_trials_proto_msgTypes[20]
+	mi := &file_risknet_v1_trials_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1768,7 +2061,7 @@ func (x *RefusalsResult) String() string {
 func (*RefusalsResult) ProtoMessage() {}
 
 func (x *RefusalsResult) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_trials_proto_msgTypes[20]
+	mi := &file_risknet_v1_trials_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1781,7 +2074,7 @@ func (x *RefusalsResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefusalsResult.ProtoReflect.Descriptor instead.
 func (*RefusalsResult) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{20}
+	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *RefusalsResult) GetReach() *Reach {
@@ -1825,7 +2118,7 @@ type Refusals struct {
 
 func (x *Refusals) Reset() {
 	*x = Refusals{}
-	mi := &file_risknet_v1_trials_proto_msgTypes[21]
+	mi := &file_risknet_v1_trials_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1837,7 +2130,7 @@ func (x *Refusals) String() string {
 func (*Refusals) ProtoMessage() {}
 
 func (x *Refusals) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_trials_proto_msgTypes[21]
+	mi := &file_risknet_v1_trials_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1850,7 +2143,7 @@ func (x *Refusals) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Refusals.ProtoReflect.Descriptor instead.
 func (*Refusals) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{21}
+	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Refusals) GetRule() string {
@@ -1908,7 +2201,7 @@ type SurveyHistoryRequest struct {
 
 func (x *SurveyHistoryRequest) Reset() {
 	*x = SurveyHistoryRequest{}
-	mi := &file_risknet_v1_trials_proto_msgTypes[22]
+	mi := &file_risknet_v1_trials_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1920,7 +2213,7 @@ func (x *SurveyHistoryRequest) String() string {
 func (*SurveyHistoryRequest) ProtoMessage() {}
 
 func (x *SurveyHistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_trials_proto_msgTypes[22]
+	mi := &file_risknet_v1_trials_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1933,7 +2226,7 @@ func (x *SurveyHistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SurveyHistoryRequest.ProtoReflect.Descriptor instead.
 func (*SurveyHistoryRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{22}
+	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *SurveyHistoryRequest) GetFromMs() int64 {
@@ -1973,7 +2266,7 @@ type HistorySurvey struct {
 
 func (x *HistorySurvey) Reset() {
 	*x = HistorySurvey{}
-	mi := &file_risknet_v1_trials_proto_msgTypes[23]
+	mi := &file_risknet_v1_trials_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1985,7 +2278,7 @@ func (x *HistorySurvey) String() string {
 func (*HistorySurvey) ProtoMessage() {}
 
 func (x *HistorySurvey) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_trials_proto_msgTypes[23]
+	mi := &file_risknet_v1_trials_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1998,7 +2291,7 @@ func (x *HistorySurvey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistorySurvey.ProtoReflect.Descriptor instead.
 func (*HistorySurvey) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{23}
+	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *HistorySurvey) GetMarksMs() []int64 {
@@ -2049,7 +2342,7 @@ type HistoryGap struct {
 
 func (x *HistoryGap) Reset() {
 	*x = HistoryGap{}
-	mi := &file_risknet_v1_trials_proto_msgTypes[24]
+	mi := &file_risknet_v1_trials_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2061,7 +2354,7 @@ func (x *HistoryGap) String() string {
 func (*HistoryGap) ProtoMessage() {}
 
 func (x *HistoryGap) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_trials_proto_msgTypes[24]
+	mi := &file_risknet_v1_trials_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2074,7 +2367,7 @@ func (x *HistoryGap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryGap.ProtoReflect.Descriptor instead.
 func (*HistoryGap) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{24}
+	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *HistoryGap) GetFromMs() int64 {
@@ -2110,7 +2403,7 @@ type ReadHistoryRequest struct {
 
 func (x *ReadHistoryRequest) Reset() {
 	*x = ReadHistoryRequest{}
-	mi := &file_risknet_v1_trials_proto_msgTypes[25]
+	mi := &file_risknet_v1_trials_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2122,7 +2415,7 @@ func (x *ReadHistoryRequest) String() string {
 func (*ReadHistoryRequest) ProtoMessage() {}
 
 func (x *ReadHistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_trials_proto_msgTypes[25]
+	mi := &file_risknet_v1_trials_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2135,7 +2428,7 @@ func (x *ReadHistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadHistoryRequest.ProtoReflect.Descriptor instead.
 func (*ReadHistoryRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{25}
+	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ReadHistoryRequest) GetFromMs() int64 {
@@ -2170,7 +2463,7 @@ type HistoryPage struct {
 
 func (x *HistoryPage) Reset() {
 	*x = HistoryPage{}
-	mi := &file_risknet_v1_trials_proto_msgTypes[26]
+	mi := &file_risknet_v1_trials_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2182,7 +2475,7 @@ func (x *HistoryPage) String() string {
 func (*HistoryPage) ProtoMessage() {}
 
 func (x *HistoryPage) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_trials_proto_msgTypes[26]
+	mi := &file_risknet_v1_trials_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2195,7 +2488,7 @@ func (x *HistoryPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryPage.ProtoReflect.Descriptor instead.
 func (*HistoryPage) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{26}
+	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *HistoryPage) GetRecords() []*HistoryRecord {
@@ -2224,7 +2517,7 @@ type HistoryRecord struct {
 
 func (x *HistoryRecord) Reset() {
 	*x = HistoryRecord{}
-	mi := &file_risknet_v1_trials_proto_msgTypes[27]
+	mi := &file_risknet_v1_trials_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2236,7 +2529,7 @@ func (x *HistoryRecord) String() string {
 func (*HistoryRecord) ProtoMessage() {}
 
 func (x *HistoryRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_trials_proto_msgTypes[27]
+	mi := &file_risknet_v1_trials_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2249,7 +2542,7 @@ func (x *HistoryRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryRecord.ProtoReflect.Descriptor instead.
 func (*HistoryRecord) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{27}
+	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *HistoryRecord) GetAtMs() int64 {
@@ -2378,7 +2671,37 @@ const file_risknet_v1_trials_proto_rawDesc = "" +
 	"\x04mode\x18\x02 \x01(\tR\x04mode\x12%\n" +
 	"\x04live\x18\x03 \x01(\v2\x11.risknet.v1.TallyR\x04live\x12.\n" +
 	"\tby_advice\x18\x04 \x03(\v2\x11.risknet.v1.TallyR\bbyAdvice\x12)\n" +
-	"\x06shadow\x18\x05 \x01(\v2\x11.risknet.v1.TallyR\x06shadow\"Q\n" +
+	"\x06shadow\x18\x05 \x01(\v2\x11.risknet.v1.TallyR\x06shadow\"s\n" +
+	"\x10OpenTotalRequest\x12\x1f\n" +
+	"\vdecision_id\x18\x01 \x01(\tR\n" +
+	"decisionId\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
+	"\x05after\x18\x03 \x01(\tR\x05after\x12\x14\n" +
+	"\x05limit\x18\x04 \x01(\rR\x05limit\"\xd6\x02\n" +
+	"\vOpenedTotal\x12\x19\n" +
+	"\x05total\x18\x01 \x01(\x03H\x00R\x05total\x88\x01\x01\x12\x1b\n" +
+	"\tis_amount\x18\x02 \x01(\bR\bisAmount\x12\x1a\n" +
+	"\bcurrency\x18\x03 \x01(\tR\bcurrency\x12\x17\n" +
+	"\afrom_ms\x18\x04 \x01(\x03R\x06fromMs\x12\x12\n" +
+	"\x04kind\x18\x05 \x01(\tR\x04kind\x126\n" +
+	"\bpayments\x18\x06 \x03(\v2\x1a.risknet.v1.CountedPaymentR\bpayments\x12\x12\n" +
+	"\x04next\x18\a \x01(\tR\x04next\x12\x1f\n" +
+	"\bunstored\x18\b \x01(\x03H\x01R\bunstored\x88\x01\x01\x12 \n" +
+	"\fkept_from_ms\x18\t \x01(\x03R\n" +
+	"keptFromMs\x12 \n" +
+	"\vunreachable\x18\n" +
+	" \x03(\tR\vunreachableB\b\n" +
+	"\x06_totalB\v\n" +
+	"\t_unstored\"\xcf\x01\n" +
+	"\x0eCountedPayment\x12\x1f\n" +
+	"\vdecision_id\x18\x01 \x01(\tR\n" +
+	"decisionId\x12%\n" +
+	"\x0etransaction_id\x18\x02 \x01(\tR\rtransactionId\x12\x13\n" +
+	"\x05at_ms\x18\x03 \x01(\x03R\x04atMs\x12\x16\n" +
+	"\x06amount\x18\x04 \x01(\x03R\x06amount\x12\x1a\n" +
+	"\bcurrency\x18\x05 \x01(\tR\bcurrency\x12\x16\n" +
+	"\x06advice\x18\x06 \x01(\tR\x06advice\x12\x14\n" +
+	"\x05share\x18\a \x01(\x03R\x05share\"Q\n" +
 	"\vHubQuestion\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\fR\x04call\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x1c\n" +
@@ -2454,10 +2777,11 @@ const file_risknet_v1_trials_proto_rawDesc = "" +
 	"\x05to_ms\x18\x02 \x01(\x03R\x04toMs\"8\n" +
 	"\rHistoryRecord\x12\x13\n" +
 	"\x05at_ms\x18\x01 \x01(\x03R\x04atMs\x12\x12\n" +
-	"\x04data\x18\x02 \x01(\fR\x04data2\x92\x05\n" +
+	"\x04data\x18\x02 \x01(\fR\x04data2\xd6\x05\n" +
 	"\x06Trials\x12@\n" +
 	"\bTryRules\x12\x1b.risknet.v1.TryRulesRequest\x1a\x17.risknet.v1.TrialResult\x12A\n" +
-	"\tCountHits\x12\x1c.risknet.v1.CountHitsRequest\x1a\x16.risknet.v1.HitsResult\x12@\n" +
+	"\tCountHits\x12\x1c.risknet.v1.CountHitsRequest\x1a\x16.risknet.v1.HitsResult\x12B\n" +
+	"\tOpenTotal\x12\x1c.risknet.v1.OpenTotalRequest\x1a\x17.risknet.v1.OpenedTotal\x12@\n" +
 	"\n" +
 	"AskMembers\x12\x17.risknet.v1.HubQuestion\x1a\x19.risknet.v1.MembersAnswer\x12?\n" +
 	"\tAnswerHub\x12\x17.risknet.v1.HubQuestion\x1a\x19.risknet.v1.MembersAnswer\x12T\n" +
@@ -2479,7 +2803,7 @@ func file_risknet_v1_trials_proto_rawDescGZIP() []byte {
 	return file_risknet_v1_trials_proto_rawDescData
 }
 
-var file_risknet_v1_trials_proto_msgTypes = make([]protoimpl.MessageInfo, 28)
+var file_risknet_v1_trials_proto_msgTypes = make([]protoimpl.MessageInfo, 31)
 var file_risknet_v1_trials_proto_goTypes = []any{
 	(*TryRulesRequest)(nil),       // 0: risknet.v1.TryRulesRequest
 	(*CountHitsRequest)(nil),      // 1: risknet.v1.CountHitsRequest
@@ -2494,21 +2818,24 @@ var file_risknet_v1_trials_proto_goTypes = []any{
 	(*TrialExample)(nil),          // 10: risknet.v1.TrialExample
 	(*HitsResult)(nil),            // 11: risknet.v1.HitsResult
 	(*RuleHits)(nil),              // 12: risknet.v1.RuleHits
-	(*HubQuestion)(nil),           // 13: risknet.v1.HubQuestion
-	(*HubCall)(nil),               // 14: risknet.v1.HubCall
-	(*MembersAnswer)(nil),         // 15: risknet.v1.MembersAnswer
-	(*ListQuestionsRequest)(nil),  // 16: risknet.v1.ListQuestionsRequest
-	(*ListQuestionsResponse)(nil), // 17: risknet.v1.ListQuestionsResponse
-	(*AskedQuestion)(nil),         // 18: risknet.v1.AskedQuestion
-	(*CountRefusalsRequest)(nil),  // 19: risknet.v1.CountRefusalsRequest
-	(*RefusalsResult)(nil),        // 20: risknet.v1.RefusalsResult
-	(*Refusals)(nil),              // 21: risknet.v1.Refusals
-	(*SurveyHistoryRequest)(nil),  // 22: risknet.v1.SurveyHistoryRequest
-	(*HistorySurvey)(nil),         // 23: risknet.v1.HistorySurvey
-	(*HistoryGap)(nil),            // 24: risknet.v1.HistoryGap
-	(*ReadHistoryRequest)(nil),    // 25: risknet.v1.ReadHistoryRequest
-	(*HistoryPage)(nil),           // 26: risknet.v1.HistoryPage
-	(*HistoryRecord)(nil),         // 27: risknet.v1.HistoryRecord
+	(*OpenTotalRequest)(nil),      // 13: risknet.v1.OpenTotalRequest
+	(*OpenedTotal)(nil),           // 14: risknet.v1.OpenedTotal
+	(*CountedPayment)(nil),        // 15: risknet.v1.CountedPayment
+	(*HubQuestion)(nil),           // 16: risknet.v1.HubQuestion
+	(*HubCall)(nil),               // 17: risknet.v1.HubCall
+	(*MembersAnswer)(nil),         // 18: risknet.v1.MembersAnswer
+	(*ListQuestionsRequest)(nil),  // 19: risknet.v1.ListQuestionsRequest
+	(*ListQuestionsResponse)(nil), // 20: risknet.v1.ListQuestionsResponse
+	(*AskedQuestion)(nil),         // 21: risknet.v1.AskedQuestion
+	(*CountRefusalsRequest)(nil),  // 22: risknet.v1.CountRefusalsRequest
+	(*RefusalsResult)(nil),        // 23: risknet.v1.RefusalsResult
+	(*Refusals)(nil),              // 24: risknet.v1.Refusals
+	(*SurveyHistoryRequest)(nil),  // 25: risknet.v1.SurveyHistoryRequest
+	(*HistorySurvey)(nil),         // 26: risknet.v1.HistorySurvey
+	(*HistoryGap)(nil),            // 27: risknet.v1.HistoryGap
+	(*ReadHistoryRequest)(nil),    // 28: risknet.v1.ReadHistoryRequest
+	(*HistoryPage)(nil),           // 29: risknet.v1.HistoryPage
+	(*HistoryRecord)(nil),         // 30: risknet.v1.HistoryRecord
 }
 var file_risknet_v1_trials_proto_depIdxs = []int32{
 	2,  // 0: risknet.v1.Tally.all:type_name -> risknet.v1.Count
@@ -2539,44 +2866,47 @@ var file_risknet_v1_trials_proto_depIdxs = []int32{
 	3,  // 25: risknet.v1.RuleHits.live:type_name -> risknet.v1.Tally
 	3,  // 26: risknet.v1.RuleHits.by_advice:type_name -> risknet.v1.Tally
 	3,  // 27: risknet.v1.RuleHits.shadow:type_name -> risknet.v1.Tally
-	0,  // 28: risknet.v1.HubCall.try:type_name -> risknet.v1.TryRulesRequest
-	1,  // 29: risknet.v1.HubCall.hits:type_name -> risknet.v1.CountHitsRequest
-	7,  // 30: risknet.v1.MembersAnswer.trial:type_name -> risknet.v1.TrialResult
-	11, // 31: risknet.v1.MembersAnswer.hits:type_name -> risknet.v1.HitsResult
-	20, // 32: risknet.v1.MembersAnswer.refusals:type_name -> risknet.v1.RefusalsResult
-	18, // 33: risknet.v1.ListQuestionsResponse.questions:type_name -> risknet.v1.AskedQuestion
-	15, // 34: risknet.v1.AskedQuestion.answer:type_name -> risknet.v1.MembersAnswer
-	5,  // 35: risknet.v1.RefusalsResult.reach:type_name -> risknet.v1.Reach
-	21, // 36: risknet.v1.RefusalsResult.refusals:type_name -> risknet.v1.Refusals
-	20, // 37: risknet.v1.RefusalsResult.network:type_name -> risknet.v1.RefusalsResult
-	2,  // 38: risknet.v1.Refusals.payments:type_name -> risknet.v1.Count
-	2,  // 39: risknet.v1.Refusals.fraud:type_name -> risknet.v1.Count
-	2,  // 40: risknet.v1.Refusals.good:type_name -> risknet.v1.Count
-	24, // 41: risknet.v1.HistorySurvey.gaps:type_name -> risknet.v1.HistoryGap
-	27, // 42: risknet.v1.HistoryPage.records:type_name -> risknet.v1.HistoryRecord
-	0,  // 43: risknet.v1.Trials.TryRules:input_type -> risknet.v1.TryRulesRequest
-	1,  // 44: risknet.v1.Trials.CountHits:input_type -> risknet.v1.CountHitsRequest
-	13, // 45: risknet.v1.Trials.AskMembers:input_type -> risknet.v1.HubQuestion
-	13, // 46: risknet.v1.Trials.AnswerHub:input_type -> risknet.v1.HubQuestion
-	16, // 47: risknet.v1.Trials.ListQuestions:input_type -> risknet.v1.ListQuestionsRequest
-	19, // 48: risknet.v1.Trials.CountRefusals:input_type -> risknet.v1.CountRefusalsRequest
-	13, // 49: risknet.v1.Trials.AnswerHubDaily:input_type -> risknet.v1.HubQuestion
-	22, // 50: risknet.v1.Trials.SurveyHistory:input_type -> risknet.v1.SurveyHistoryRequest
-	25, // 51: risknet.v1.Trials.ReadHistory:input_type -> risknet.v1.ReadHistoryRequest
-	7,  // 52: risknet.v1.Trials.TryRules:output_type -> risknet.v1.TrialResult
-	11, // 53: risknet.v1.Trials.CountHits:output_type -> risknet.v1.HitsResult
-	15, // 54: risknet.v1.Trials.AskMembers:output_type -> risknet.v1.MembersAnswer
-	15, // 55: risknet.v1.Trials.AnswerHub:output_type -> risknet.v1.MembersAnswer
-	17, // 56: risknet.v1.Trials.ListQuestions:output_type -> risknet.v1.ListQuestionsResponse
-	20, // 57: risknet.v1.Trials.CountRefusals:output_type -> risknet.v1.RefusalsResult
-	20, // 58: risknet.v1.Trials.AnswerHubDaily:output_type -> risknet.v1.RefusalsResult
-	23, // 59: risknet.v1.Trials.SurveyHistory:output_type -> risknet.v1.HistorySurvey
-	26, // 60: risknet.v1.Trials.ReadHistory:output_type -> risknet.v1.HistoryPage
-	52, // [52:61] is the sub-list for method output_type
-	43, // [43:52] is the sub-list for method input_type
-	43, // [43:43] is the sub-list for extension type_name
-	43, // [43:43] is the sub-list for extension extendee
-	0,  // [0:43] is the sub-list for field type_name
+	15, // 28: risknet.v1.OpenedTotal.payments:type_name -> risknet.v1.CountedPayment
+	0,  // 29: risknet.v1.HubCall.try:type_name -> risknet.v1.TryRulesRequest
+	1,  // 30: risknet.v1.HubCall.hits:type_name -> risknet.v1.CountHitsRequest
+	7,  // 31: risknet.v1.MembersAnswer.trial:type_name -> risknet.v1.TrialResult
+	11, // 32: risknet.v1.MembersAnswer.hits:type_name -> risknet.v1.HitsResult
+	23, // 33: risknet.v1.MembersAnswer.refusals:type_name -> risknet.v1.RefusalsResult
+	21, // 34: risknet.v1.ListQuestionsResponse.questions:type_name -> risknet.v1.AskedQuestion
+	18, // 35: risknet.v1.AskedQuestion.answer:type_name -> risknet.v1.MembersAnswer
+	5,  // 36: risknet.v1.RefusalsResult.reach:type_name -> risknet.v1.Reach
+	24, // 37: risknet.v1.RefusalsResult.refusals:type_name -> risknet.v1.Refusals
+	23, // 38: risknet.v1.RefusalsResult.network:type_name -> risknet.v1.RefusalsResult
+	2,  // 39: risknet.v1.Refusals.payments:type_name -> risknet.v1.Count
+	2,  // 40: risknet.v1.Refusals.fraud:type_name -> risknet.v1.Count
+	2,  // 41: risknet.v1.Refusals.good:type_name -> risknet.v1.Count
+	27, // 42: risknet.v1.HistorySurvey.gaps:type_name -> risknet.v1.HistoryGap
+	30, // 43: risknet.v1.HistoryPage.records:type_name -> risknet.v1.HistoryRecord
+	0,  // 44: risknet.v1.Trials.TryRules:input_type -> risknet.v1.TryRulesRequest
+	1,  // 45: risknet.v1.Trials.CountHits:input_type -> risknet.v1.CountHitsRequest
+	13, // 46: risknet.v1.Trials.OpenTotal:input_type -> risknet.v1.OpenTotalRequest
+	16, // 47: risknet.v1.Trials.AskMembers:input_type -> risknet.v1.HubQuestion
+	16, // 48: risknet.v1.Trials.AnswerHub:input_type -> risknet.v1.HubQuestion
+	19, // 49: risknet.v1.Trials.ListQuestions:input_type -> risknet.v1.ListQuestionsRequest
+	22, // 50: risknet.v1.Trials.CountRefusals:input_type -> risknet.v1.CountRefusalsRequest
+	16, // 51: risknet.v1.Trials.AnswerHubDaily:input_type -> risknet.v1.HubQuestion
+	25, // 52: risknet.v1.Trials.SurveyHistory:input_type -> risknet.v1.SurveyHistoryRequest
+	28, // 53: risknet.v1.Trials.ReadHistory:input_type -> risknet.v1.ReadHistoryRequest
+	7,  // 54: risknet.v1.Trials.TryRules:output_type -> risknet.v1.TrialResult
+	11, // 55: risknet.v1.Trials.CountHits:output_type -> risknet.v1.HitsResult
+	14, // 56: risknet.v1.Trials.OpenTotal:output_type -> risknet.v1.OpenedTotal
+	18, // 57: risknet.v1.Trials.AskMembers:output_type -> risknet.v1.MembersAnswer
+	18, // 58: risknet.v1.Trials.AnswerHub:output_type -> risknet.v1.MembersAnswer
+	20, // 59: risknet.v1.Trials.ListQuestions:output_type -> risknet.v1.ListQuestionsResponse
+	23, // 60: risknet.v1.Trials.CountRefusals:output_type -> risknet.v1.RefusalsResult
+	23, // 61: risknet.v1.Trials.AnswerHubDaily:output_type -> risknet.v1.RefusalsResult
+	26, // 62: risknet.v1.Trials.SurveyHistory:output_type -> risknet.v1.HistorySurvey
+	29, // 63: risknet.v1.Trials.ReadHistory:output_type -> risknet.v1.HistoryPage
+	54, // [54:64] is the sub-list for method output_type
+	44, // [44:54] is the sub-list for method input_type
+	44, // [44:44] is the sub-list for extension type_name
+	44, // [44:44] is the sub-list for extension extendee
+	0,  // [0:44] is the sub-list for field type_name
 }
 
 func init() { file_risknet_v1_trials_proto_init() }
@@ -2584,13 +2914,14 @@ func file_risknet_v1_trials_proto_init() {
 	if File_risknet_v1_trials_proto != nil {
 		return
 	}
+	file_risknet_v1_trials_proto_msgTypes[14].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_risknet_v1_trials_proto_rawDesc), len(file_risknet_v1_trials_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   28,
+			NumMessages:   31,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -23,6 +23,7 @@ const _ = grpc.SupportPackageIsVersion9
 const (
 	Trials_TryRules_FullMethodName       = "/risknet.v1.Trials/TryRules"
 	Trials_CountHits_FullMethodName      = "/risknet.v1.Trials/CountHits"
+	Trials_OpenTotal_FullMethodName      = "/risknet.v1.Trials/OpenTotal"
 	Trials_AskMembers_FullMethodName     = "/risknet.v1.Trials/AskMembers"
 	Trials_AnswerHub_FullMethodName      = "/risknet.v1.Trials/AnswerHub"
 	Trials_ListQuestions_FullMethodName  = "/risknet.v1.Trials/ListQuestions"
@@ -45,6 +46,8 @@ type TrialsClient interface {
 	TryRules(ctx context.Context, in *TryRulesRequest, opts ...grpc.CallOption) (*TrialResult, error)
 	// CountHits returns statistics for each rule in the active set.
 	CountHits(ctx context.Context, in *CountHitsRequest, opts ...grpc.CallOption) (*HitsResult, error)
+	// OpenTotal lists the stored payments behind a counter's value in a decision, newest first.
+	OpenTotal(ctx context.Context, in *OpenTotalRequest, opts ...grpc.CallOption) (*OpenedTotal, error)
 	// AskMembers sends the hub's query to one node of each member, and totals the results.
 	AskMembers(ctx context.Context, in *HubQuestion, opts ...grpc.CallOption) (*MembersAnswer, error)
 	// AnswerHub is used by the hub's node to query a member's node. None of the returned counts
@@ -87,6 +90,16 @@ func (c *trialsClient) CountHits(ctx context.Context, in *CountHitsRequest, opts
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(HitsResult)
 	err := c.cc.Invoke(ctx, Trials_CountHits_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *trialsClient) OpenTotal(ctx context.Context, in *OpenTotalRequest, opts ...grpc.CallOption) (*OpenedTotal, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(OpenedTotal)
+	err := c.cc.Invoke(ctx, Trials_OpenTotal_FullMethodName, in, out, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -176,6 +189,8 @@ type TrialsServer interface {
 	TryRules(context.Context, *TryRulesRequest) (*TrialResult, error)
 	// CountHits returns statistics for each rule in the active set.
 	CountHits(context.Context, *CountHitsRequest) (*HitsResult, error)
+	// OpenTotal lists the stored payments behind a counter's value in a decision, newest first.
+	OpenTotal(context.Context, *OpenTotalRequest) (*OpenedTotal, error)
 	// AskMembers sends the hub's query to one node of each member, and totals the results.
 	AskMembers(context.Context, *HubQuestion) (*MembersAnswer, error)
 	// AnswerHub is used by the hub's node to query a member's node. None of the returned counts
@@ -209,6 +224,9 @@ func (UnimplementedTrialsServer) TryRules(context.Context, *TryRulesRequest) (*T
 }
 func (UnimplementedTrialsServer) CountHits(context.Context, *CountHitsRequest) (*HitsResult, error) {
 	return nil, status.Error(codes.Unimplemented, "method CountHits not implemented")
+}
+func (UnimplementedTrialsServer) OpenTotal(context.Context, *OpenTotalRequest) (*OpenedTotal, error) {
+	return nil, status.Error(codes.Unimplemented, "method OpenTotal not implemented")
 }
 func (UnimplementedTrialsServer) AskMembers(context.Context, *HubQuestion) (*MembersAnswer, error) {
 	return nil, status.Error(codes.Unimplemented, "method AskMembers not implemented")
@@ -284,6 +302,24 @@ func _Trials_CountHits_Handler(srv interface{}, ctx context.Context, dec func(in
 	}
 	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
 		return srv.(TrialsServer).CountHits(ctx, req.(*CountHitsRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Trials_OpenTotal_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(OpenTotalRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(TrialsServer).OpenTotal(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Trials_OpenTotal_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(TrialsServer).OpenTotal(ctx, req.(*OpenTotalRequest))
 	}
 	return interceptor(ctx, in, info, handler)
 }
@@ -428,6 +464,10 @@ var Trials_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "CountHits",
 			Handler:    _Trials_CountHits_Handler,
+		},
+		{
+			MethodName: "OpenTotal",
+			Handler:    _Trials_OpenTotal_Handler,
 		},
 		{
 			MethodName: "AskMembers",

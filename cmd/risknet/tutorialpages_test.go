@@ -10,7 +10,7 @@ import (
 // guideSteps lists the pages of the guide in order.
 var guideSteps = []string{
 	"replay", "first-check", "own-rules", "shadow", "outcomes",
-	"partner", "shared-fraud", "false-positive", "jobs", "go-live",
+	"partner", "shared-fraud", "false-positive", "jobs", "limit", "go-live",
 }
 
 const (

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/rules"
 )
@@ -75,8 +76,8 @@ type OwnRulesReader interface {
 	OwnRules(ctx context.Context, name string) (*apiv1.OwnRulesStatus, error)
 }
 
-// OwnRulesOf returns the rules of the own set that an answer names, or nil if they cannot be read.
-func OwnRulesOf(ctx context.Context, c OwnRulesReader, answer *apiv1.CheckResponse) []*rules.Rule {
+// OwnProgramOf returns the own set that an answer names, or nil if it cannot be read.
+func OwnProgramOf(ctx context.Context, c OwnRulesReader, answer *apiv1.CheckResponse) *rules.Program {
 	if answer.GetOwnRules() == "" {
 		return nil
 	}
@@ -84,11 +85,21 @@ func OwnRulesOf(ctx context.Context, c OwnRulesReader, answer *apiv1.CheckRespon
 	if err != nil {
 		return nil
 	}
-	program, err := rules.CompileOwn(status.Source)
-	if err != nil {
-		return nil
+	program, _ := rules.CompileOwn(status.Source) // it may be from a newer version
+	return program
+}
+
+// ProgramsOf returns the network's set and the own set of an answer, as far as they can be read.
+func ProgramsOf(ctx context.Context, c *client.Client, answer *apiv1.CheckResponse) (programs []*rules.Program) {
+	if source, err := c.RuleSource(ctx, answer.GetRulesVersion()); err == nil {
+		if program, err := rules.Compile(source); err == nil {
+			programs = append(programs, program)
+		}
 	}
-	return program.Rules()
+	if own := OwnProgramOf(ctx, c, answer); own != nil {
+		programs = append(programs, own)
+	}
+	return programs
 }
 
 // OwnFacts lists the own facts of a decision.

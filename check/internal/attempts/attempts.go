@@ -42,7 +42,7 @@ type Attempt struct {
 	Stamp   uint64 // the time of the first check, above the Flags
 	Age     uint32 // milliseconds from then to the last change
 	Second  uint32 // in which it counts, since 1970
-	// Subjects is a hash of those of the newest check, if that has passed. Only the node that has answered it has this.
+	// Subjects is a hash of the newest check's subjects, or 0 if that check was stopped. It is not copied to siblings.
 	Subjects uint64
 }
 

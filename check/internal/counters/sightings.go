@@ -98,7 +98,7 @@ func (s *Store) addSighting(sh *shard, e *Event, old, next *entry) {
 	if wasSighted {
 		s.removeSighting(sh, e, old)
 	}
-	sh.sight(e.Subject, s.partyOf(e.Party), next.at, s.expiry(e.clock()))
+	sh.sight(e.Subject, s.partyOf(e.Party), next.at, s.expiry(s.clock(e)))
 }
 
 func (s *Store) removeSighting(sh *shard, e *Event, old *entry) {

@@ -119,14 +119,6 @@ type Earlier struct {
 	Since, At, Amount int64
 }
 
-// clock returns the time from which the event looks back.
-func (e *Event) clock() int64 {
-	if e.State.Has(IsRow) {
-		return e.At
-	}
-	return e.Now
-}
-
 // entry is what a subject knows about a recent payment.
 type entry struct {
 	tag    uint64 // a hash of subject and payment above stateBits bits of state; 0 for a free entry

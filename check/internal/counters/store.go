@@ -77,8 +77,22 @@ func (s *Store) setShape(shape rules.CounterShape) {
 // TrustUntil protects the store from a clock that has jumped beyond a time.
 func (s *Store) TrustUntil(at int64) { s.trustedUntil.Store(at) }
 
-// KeepAll stops the store's clock in 1972, so that no payment leaves it.
-func (s *Store) KeepAll() { s.TrustUntil(2 * 366 * day) }
+// stoppedClock is in 1972, so no payment expires by it.
+const stoppedClock = 2 * 366 * day
+
+// KeepAll stops the store's clock.
+func (s *Store) KeepAll() { s.TrustUntil(stoppedClock) }
+
+// clock returns the time by which payments may expire when an event is added.
+func (s *Store) clock(e *Event) int64 {
+	switch {
+	case !e.State.Has(IsRow):
+		return e.Now
+	case s.shape.Only == rules.Fraudulent || s.shape.Only == rules.ChargedBack: // the next rows may precede the report
+		return stoppedClock
+	}
+	return e.At
+}
 
 // SetRecentBytes limits the memory for recognizing recent payments.
 func (s *Store) SetRecentBytes(bytes int64) { s.maxEntries.Store(bytes / shards / entryBytes) }
@@ -214,11 +228,11 @@ func (s *Store) Apply(e *Event) {
 func (s *Store) add(sh *shard, e *Event, p *entry) {
 	switch {
 	case s.shape.Only == rules.Usual:
-		sh.addHabit(e.Subject, newHabit(p, e.Currency), s.expiry(e.clock()))
+		sh.addHabit(e.Subject, newHabit(p, e.Currency), s.expiry(s.clock(e)))
 	case s.hasTotals:
-		s.addTotal(sh, e.Subject, total{p.amount, 1, e.Currency, periodOf(&s.shape.Window, p.at)}, e.clock())
+		s.addTotal(sh, e.Subject, total{p.amount, 1, e.Currency, periodOf(&s.shape.Window, p.at)}, s.clock(e))
 	default:
-		if length := s.addTile(sh, e.Subject, newTile(p.at, p.amount, e.Currency), e.clock()); length <= busyDay && !e.State.Has(IsRow) {
+		if length := s.addTile(sh, e.Subject, newTile(p.at, p.amount, e.Currency), s.clock(e)); length <= busyDay && !e.State.Has(IsRow) {
 			sh.added++
 		}
 	}

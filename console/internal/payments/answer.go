@@ -112,8 +112,10 @@ func (h *Handlers) NewAnswerView(pc *web.Page, response *apiv1.CheckResponse, su
 	}
 	rulesByID := ruleSet{}
 	maps.Copy(rulesByID, h.cachedRuleSet(pc, view.RulesVersion))
-	for _, rule := range explain.OwnRulesOf(pc.Context(), h.Node, response) {
-		rulesByID[rule.ID] = rule
+	if own := explain.OwnProgramOf(pc.Context(), h.Node, response); own != nil {
+		for _, rule := range own.Rules() {
+			rulesByID[rule.ID] = rule
+		}
 	}
 	for _, r := range view.Answer.Reasons {
 		reason := reasonView{

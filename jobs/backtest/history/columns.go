@@ -34,7 +34,7 @@ const IgnoredScenarioTitle = "fraud_scenario"
 
 var (
 	paymentFields = append(client.PaymentRowOptions(listfile.RowOptions{}).Fields,
-		fieldPayer, fieldPayee, fieldFraud, fieldResult, fieldReported, fieldInstitution, fieldOldDecision, fieldScenario)
+		fieldPayer, fieldPayee, fieldFraud, fieldResult, listfile.RowStatus, fieldReported, fieldInstitution, fieldOldDecision, fieldScenario)
 	outcomeFields = []string{fieldID, fieldFraud, fieldResult, fieldReported, fieldTime}
 
 	fieldsByTitle = map[string]string{

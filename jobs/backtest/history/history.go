@@ -12,6 +12,7 @@ import (
 	"github.com/risknet/risknet/client/listfile"
 	"github.com/risknet/risknet/jobs/scorecard"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/outcome"
 	"github.com/risknet/risknet/risk/payment"
 )
 
@@ -49,6 +50,7 @@ type Payment struct {
 	IsAtPlace bool  // the payee is a terminal or a shop, and no online merchant
 
 	WasChargedBack bool
+	Authorization  outcome.Result // by the column status or old_decision, or by the label; may be none
 
 	steps      listfile.Steps // of the rows that were merged into this one
 	details    uint32         // index in History.details
@@ -75,7 +77,12 @@ const unlabelled scorecard.Label = math.MaxUint8
 
 // isDeclined reports whether the payment was declined and has no finding.
 func (p *Payment) isDeclined() bool {
-	return p.Label == scorecard.Neither || p.Label == unlabelled && p.Old == scorecard.Declined
+	return p.Label == scorecard.Neither || p.Label == unlabelled && p.HasFailed()
+}
+
+// HasFailed reports whether the payment was declined or reversed, whatever its label is.
+func (p *Payment) HasFailed() bool {
+	return p.Label == scorecard.Neither || p.Authorization == outcome.Declined || p.Authorization == outcome.Reversed
 }
 
 // extra is a further identifier of a payment, or an own fact.

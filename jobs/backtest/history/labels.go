@@ -22,9 +22,9 @@ type label struct {
 
 // labelReader reads the labels of one table.
 type labelReader struct {
-	columns       []listfile.Column
-	fraud, result []int
-	known         map[labelCell]label
+	columns               []listfile.Column
+	fraud, result, status []int
+	known                 map[labelCell]label
 }
 
 type labelCell struct {
@@ -37,25 +37,40 @@ const maxKnownLabels = 1000
 
 func newLabelReader(columns []listfile.Column) *labelReader {
 	indexes := indexColumns(columns)
-	return &labelReader{columns: columns, fraud: indexes[fieldFraud], result: indexes[fieldResult], known: map[labelCell]label{}}
+	return &labelReader{columns: columns, fraud: indexes[fieldFraud], result: indexes[fieldResult], status: indexes[listfile.RowStatus], known: map[labelCell]label{}}
 }
 
 // read returns the first label of a row. The column fraud comes before the column result.
 func (r *labelReader) read(cells []string) (label, error) {
-	for _, indexes := range [...][]int{r.fraud, r.result} {
-		for _, i := range indexes {
-			if cells[i] == "" {
-				continue
-			}
-			if l, isKnown := r.known[labelCell{i, cells[i]}]; isKnown {
-				return l, nil
-			}
-			l, err := parseLabel(r.columns[i], cells[i])
-			if err == nil && len(r.known) < maxKnownLabels {
-				r.known[labelCell{i, strings.Clone(cells[i])}] = l
-			}
-			return l, err
+	l, err := r.readFirst(cells, r.fraud)
+	if l == (label{}) && err == nil {
+		return r.readFirst(cells, r.result)
+	}
+	return l, err
+}
+
+// readStatus returns what the column status says. An unknown word counts as paid, as with "check --file --history".
+func (r *labelReader) readStatus(cells []string) label {
+	if _, isYesOrNo := listfile.ParseYesNo(firstFilled(cells, r.status)); isYesOrNo {
+		return label{}
+	}
+	l, _ := r.readFirst(cells, r.status)
+	return l
+}
+
+func (r *labelReader) readFirst(cells []string, indexes []int) (label, error) {
+	for _, i := range indexes {
+		if cells[i] == "" {
+			continue
 		}
+		if l, isKnown := r.known[labelCell{i, cells[i]}]; isKnown {
+			return l, nil
+		}
+		l, err := parseLabel(r.columns[i], cells[i])
+		if err == nil && len(r.known) < maxKnownLabels {
+			r.known[labelCell{i, strings.Clone(cells[i])}] = l
+		}
+		return l, err
 	}
 	return label{}, nil
 }
@@ -76,6 +91,8 @@ func parseLabel(column listfile.Column, text string) (label, error) {
 	switch {
 	case name == "refunded" || l.step == listfile.StepDispute && name == "" || l.step == listfile.StepWon:
 		l.result = outcome.Approved
+	case listfile.IsReversal(text):
+		l.result = outcome.Reversed
 	case name == "unpaid":
 		l.result = outcome.Declined
 	case l.result == outcome.None:
@@ -85,17 +102,19 @@ func parseLabel(column listfile.Column, text string) (label, error) {
 	return l, nil
 }
 
-func parseOldDecision(text string) (scorecard.OldDecision, error) {
-	if text == "" {
-		return scorecard.NotKnown, nil
+// parseOldDecision also returns the result of the authorization.
+func parseOldDecision(text string) (scorecard.OldDecision, outcome.Result, error) {
+	switch name := listfile.ParsePaymentResult(text); {
+	case text == "":
+		return scorecard.NotKnown, outcome.None, nil
+	case listfile.IsReversal(text):
+		return scorecard.Declined, outcome.Reversed, nil
+	case name == "approved", name == "refunded":
+		return scorecard.Approved, outcome.None, nil
+	case name == "declined", name == "unpaid":
+		return scorecard.Declined, outcome.Declined, nil
 	}
-	switch listfile.ParsePaymentResult(text) {
-	case "approved", "refunded":
-		return scorecard.Approved, nil
-	case "declined", "unpaid":
-		return scorecard.Declined, nil
-	}
-	return 0, problem.Errorf("old_decision: %.40q is not recognized; use approved or declined", mask.Text(text))
+	return 0, 0, problem.Errorf("old_decision: %.40q is not recognized; use approved or declined", mask.Text(text))
 }
 
 func parseScenario(text string) (uint8, error) {

@@ -150,7 +150,8 @@ func (o *outcomeRow) add(result outcome.Result, at, reportedAt int64) error {
 		o.isWon, o.wonAt = true, max(o.wonAt, at)
 	case result.IsFinding():
 		o.hasGood, o.goodAt = true, max(o.goodAt, at)
-	case o.authorization == outcome.None || at > o.authorizationAt || at == o.authorizationAt && result == outcome.Approved:
+	case o.authorization == outcome.Reversed:
+	case o.authorization == outcome.None || result == outcome.Reversed || at > o.authorizationAt || at == o.authorizationAt && result == outcome.Approved:
 		o.authorization, o.authorizationAt = result, at
 	}
 	if o.hasFraud && o.hasGood && o.fraudAt == o.goodAt && result.IsFinding() && at == o.fraudAt {
@@ -163,7 +164,7 @@ func (o *outcomeRow) add(result outcome.Result, at, reportedAt int64) error {
 // report, and holds unless a later row clears it.
 func (o *outcomeRow) applyTo(p *Payment) {
 	o.payments++
-	p.WasChargedBack = p.WasChargedBack || o.hasChargeback
+	p.WasChargedBack, p.Authorization = p.WasChargedBack || o.hasChargeback, cmp.Or(o.authorization, p.Authorization)
 	isWon := o.isWon && !o.isConfirmed && o.wonAt >= o.fraudAt
 	switch {
 	case o.hasFraud && !isWon && (!o.hasGood || o.fraudAt > o.goodAt):

@@ -37,9 +37,10 @@ type paymentTable struct {
 	labels        *labelReader
 	subjects      []subjectColumn
 	facts         []factColumn
+	refundColumns []listfile.Column // all, but without the field result, which is a label here
 	detailColumns [len(DetailFields)][]int
 	// These have the indexes of a field's columns.
-	id, time, amount, amountDecimal, reported, institution, oldDecision, scenario, refund, types []int
+	id, time, amount, amountDecimal, reported, institution, oldDecision, scenario, refund []int
 }
 
 type factColumn struct {
@@ -85,7 +86,10 @@ func (r *Reader) newPaymentTable(rows *listfile.RowReader) *paymentTable {
 		id: columns[fieldID], time: columns[fieldTime], amount: columns[fieldAmount], amountDecimal: columns[fieldAmountDecimal],
 		labels: newLabelReader(rows.Columns), reported: columns[fieldReported],
 		institution: columns[fieldInstitution], oldDecision: columns[fieldOldDecision], scenario: columns[fieldScenario],
-		refund: columns[fieldRefund], types: slices.Concat(columns[listfile.TransactionType], columns[listfile.BusinessType]),
+		refund: columns[fieldRefund], refundColumns: slices.Clone(rows.Columns),
+	}
+	for _, i := range columns[fieldResult] {
+		t.refundColumns[i].Field = ""
 	}
 	for i, field := range DetailFields {
 		t.detailColumns[i] = columns[field]
@@ -133,11 +137,15 @@ func (t *paymentTable) readRow(row *listfile.Row) error {
 	if err != nil {
 		return err
 	}
-	isMarked, err := t.readRefundMark(row.Cells)
+	isMarked, err := t.readRefundMark(row)
 	if err != nil {
 		return err
 	}
 	l, labelErr := t.labels.read(row.Cells)
+	status := t.labels.readStatus(row.Cells)
+	if l.step = cmp.Or(l.step, status.step); l.result == outcome.None && status.result.IsFinding() {
+		l = status
+	}
 	if isMarked || amount.isRefund || l.step == listfile.StepRefunded && amount.minor == 0 && !amount.isMissing {
 		return t.readReversal(row, amount, details, l)
 	}
@@ -148,20 +156,24 @@ func (t *paymentTable) readRow(row *listfile.Row) error {
 	if labelErr != nil {
 		return labelErr
 	}
-	if err := cmp.Or(t.readLabels(&p, l, row.Cells), t.readInstitution(&p, row.Cells), t.points.add(row, t.amount, t.amountDecimal)); err != nil {
+	if err := cmp.Or(t.readLabels(&p, l, status.result, row.Cells), t.readInstitution(&p, row.Cells), t.points.add(row, t.amount, t.amountDecimal)); err != nil {
 		return err
 	}
 	t.readSubjects(&p, row.Cells, details.Channel)
-	for _, c := range t.facts {
-		if value := row.Cells[c.index]; value != "" {
-			t.builder.addFact(risk.Fact{Name: c.name, Value: value})
-		}
-	}
+	t.readFacts(row.Cells)
 	t.addRemarks(amount, details)
 	payment := details.Payment
 	payment.TransactionID = t.readTransactionID(row.Cells, t.id)
 	t.builder.Add(p, payment)
 	return nil
+}
+
+func (t *paymentTable) readFacts(cells []string) {
+	for _, c := range t.facts {
+		if value := cells[c.index]; value != "" {
+			t.builder.addFact(risk.Fact{Name: c.name, Value: value})
+		}
+	}
 }
 
 func (t *paymentTable) addRemarks(amount amount, details *details) {
@@ -214,7 +226,7 @@ func (t *paymentTable) readTimes(p *Payment, cells []string) error {
 	return err
 }
 
-func (t *paymentTable) readLabels(p *Payment, l label, cells []string) (err error) {
+func (t *paymentTable) readLabels(p *Payment, l label, status outcome.Result, cells []string) (err error) {
 	if l.result == outcome.None && p.ReportedAt != 0 { // only a fraud is reported
 		l = label{result: outcome.ConfirmedFraud, step: listfile.StepFraud, isChargeback: true}
 	}
@@ -230,7 +242,12 @@ func (t *paymentTable) readLabels(p *Payment, l label, cells []string) (err erro
 			return err
 		}
 	}
-	p.Old, err = parseOldDecision(firstFilled(cells, t.oldDecision))
+	p.Old, p.Authorization, err = parseOldDecision(firstFilled(cells, t.oldDecision))
+	for _, result := range [...]outcome.Result{status, l.result} {
+		if result.IsAuthorization() { // a failure outweighs an approval in another column
+			p.Authorization = max(p.Authorization, result)
+		}
+	}
 	return err
 }
 

@@ -77,8 +77,8 @@ func NewReader(o Options) *Reader {
 // OpenPayments reads the header of a table of payments.
 func (r *Reader) OpenPayments(in io.Reader, o listfile.RowOptions) (*listfile.RowReader, error) {
 	flags := mappings(o.Columns)
-	o = client.PaymentRowOptions(o)
-	o.Fields = paymentFields
+	o = client.WithStatusField(client.PaymentRowOptions(o))
+	o.Fields, o.Titles[fieldResult] = paymentFields, fieldResult
 	maps.Copy(o.Titles, fieldsByTitle)
 	r.hasUserZone = o.Zone != nil
 	rows, err := openTable(in, o, func(titles []string) []listfile.Column {

@@ -1,8 +1,6 @@
 package history
 
 import (
-	"slices"
-
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/client/listfile"
 	"github.com/risknet/risknet/jobs/scorecard"
@@ -10,11 +8,11 @@ import (
 	"github.com/risknet/risknet/risk/outcome"
 )
 
-// readRefundMark reads the column is_refund, or else the transaction type, as "check --file" does.
-func (t *paymentTable) readRefundMark(cells []string) (bool, error) {
-	text := firstFilled(cells, t.refund)
+// readRefundMark reads the column is_refund, or else the type and the status, as "check --file" does.
+func (t *paymentTable) readRefundMark(row *listfile.Row) (bool, error) {
+	text := firstFilled(row.Cells, t.refund)
 	if text == "" {
-		return slices.ContainsFunc(t.types, func(i int) bool { return listfile.IsRefundType(cells[i]) }), nil
+		return listfile.IsRefundRow(t.refundColumns, row), nil
 	}
 	var q client.Question
 	err := q.Set(fieldRefund, text)
@@ -55,12 +53,12 @@ func (t *paymentTable) addBooking(p Payment, cells []string, details *details, l
 	return t.addReversal(p, details.Payment, cells)
 }
 
-// addReversal reads no own facts, because nobody scores the decision on such a row.
 func (t *paymentTable) addReversal(p Payment, fields risk.Payment, cells []string) error {
 	if err := t.readInstitution(&p, cells); err != nil {
 		return err
 	}
 	t.readSubjects(&p, cells, fields.Channel)
+	t.readFacts(cells)
 	fields.TransactionID = t.readTransactionID(cells, t.id)
 	t.builder.Add(p, fields)
 	return nil

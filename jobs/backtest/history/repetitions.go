@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/risknet/risknet/client/listfile"
+	"github.com/risknet/risknet/jobs/scorecard"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/risk/outcome"
 	"github.com/risknet/risknet/risk/payment"
@@ -138,8 +139,8 @@ func addApprovals(groups []*rowGroup) (found bool) {
 	for _, group := range groups {
 		for i := 1; i < len(group.Checks); i++ {
 			paid, next := group.Checks[i-1], group.Checks[i]
-			isPaid := paid.Source.Label != unlabelled && !paid.Source.isDeclined()
-			if isPaid && next.Source.isDeclined() && isNewAttempt(next, paid) {
+			isPaid := (paid.Source.Label != unlabelled || paid.Source.Authorization == outcome.Approved) && !paid.Source.isDeclined()
+			if isPaid && next.Source.isDeclined() && next.Source.Authorization != outcome.Reversed && isNewAttempt(next, paid) {
 				group.AddOutcome(paid, payment.Outcome{Result: outcome.Approved, AtMs: next.AtMs})
 				found = true
 			}
@@ -202,7 +203,8 @@ func (p *Payment) copyValues(from *Payment) {
 func (p *Payment) absorb(later *Payment) {
 	if later.IsFraud() && !p.IsFraud() {
 		p.Scenario, p.ReportedAt = later.Scenario, later.ReportedAt
-		if later.At-p.At > payment.RepeatWindowMillis {
+		isLaterChargeback := later.At > p.At && later.steps == listfile.StepChargeback && p.steps != 0
+		if isLaterChargeback || later.At-p.At > payment.RepeatWindowMillis {
 			p.ReportedAt = cmp.Or(later.ReportedAt, later.At)
 		}
 	}
@@ -211,6 +213,9 @@ func (p *Payment) absorb(later *Payment) {
 		p.Label = later.Label
 	case later.Label != unlabelled:
 		p.Label = max(p.Label, later.Label)
+	}
+	if p.Authorization != outcome.Reversed && (later.Authorization != outcome.None || later.Old != scorecard.NotKnown) {
+		p.Authorization = later.Authorization
 	}
 	p.Old = cmp.Or(later.Old, p.Old)
 	p.steps, p.WasChargedBack = p.steps|later.steps, p.WasChargedBack || later.WasChargedBack

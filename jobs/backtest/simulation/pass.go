@@ -10,6 +10,7 @@ import (
 	"github.com/risknet/risknet/jobs/backtest/history"
 	"github.com/risknet/risknet/jobs/scorecard"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/outcome"
 	"github.com/risknet/risknet/risk/payment"
 )
 
@@ -191,9 +192,12 @@ func (s *pass) awaitOutcome(n *network, m *member, p *history.Payment, v *risk.V
 	if s.options.RestThreshold != 0 {
 		s.reporter.recordStopped(m, p, v, checked.knownAt)
 	}
-	if p.Label == scorecard.Neither {
+	switch {
+	case p.Authorization == outcome.Reversed && !isRefused(v, p.Amount):
+		m.checker.Correct(&m.query, v.Advice, check.Reversed)
+	case p.HasFailed():
 		n.recordDecline(m, v, &s.neededFacts)
-	} else if !checked.hasPassed && !s.history.IsSimulated && !isRefused(v, p.Amount) { // the payer has passed the step-up
+	case !checked.hasPassed && !s.history.IsSimulated && !isRefused(v, p.Amount): // the payer has passed the step-up
 		m.checker.Correct(&m.query, v.Advice, check.Approved)
 	}
 	switch {

@@ -20,6 +20,7 @@
 //   - loadedrows.go: puts its loaded rows and their outcomes into the order of time
 //   - recounter.go, countergaps.go: rebuild the counters, and track where they are incomplete
 //   - refill.go: replays the history into the node's own counters, for package fills
+//   - totals.go, totalshares.go: find the payments behind a counter's value
 //   - estimate.go: estimates the memory of declared counters
 //   - lowerbounds.go: turns counts into lower bounds if data is missing
 //   - rechecker.go: re-evaluates payments against the current state

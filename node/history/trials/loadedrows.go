@@ -33,15 +33,19 @@ type loadedRow struct {
 }
 
 // paidAtOf returns the time of a loaded row or refund, or 0 for any other record.
-func paidAtOf(record []byte) int64 {
-	isRow := checklog.IsFor(checklog.Decisions, record) && decisions.MayBeHistory(record)
-	if !isRow && !checklog.IsFor(checklog.Refunds, record) {
+func paidAtOf(record *apiv1.HistoryRecord) int64 {
+	isRow := checklog.IsFor(checklog.Decisions, record.Data) && decisions.MayBeHistory(record.Data)
+	if !isRow && !checklog.IsFor(checklog.Refunds, record.Data) {
 		return 0
 	}
-	if d, _ := checklog.ReadDecision(record); d != nil && stored.IsPast(d) {
-		return d.Payment.GetTimeMs()
+	d, _ := checklog.ReadDecision(record.Data)
+	if d == nil {
+		return 0
 	}
-	return 0
+	if d.AtMs = record.AtMs; !stored.IsPast(d) {
+		return 0
+	}
+	return d.Payment.GetTimeMs()
 }
 
 func (r *rebuild) readLoadedRows(ctx context.Context, period *apiv1.ReadHistoryRequest) *loadedRows {
@@ -52,7 +56,7 @@ func (r *rebuild) readLoadedRows(ctx context.Context, period *apiv1.ReadHistoryR
 				l.outcomes[o.DecisionId] = append(l.outcomes[o.DecisionId], slices.Clone(record.Data))
 			}
 		} else if bytes < maxSortedBytes {
-			if paidAt := paidAtOf(record.Data); paidAt != 0 {
+			if paidAt := paidAtOf(record); paidAt != 0 {
 				l.rows, bytes = append(l.rows, loadedRow{record, paidAt}), bytes+len(record.Data)
 			}
 		}
@@ -75,7 +79,7 @@ func (l *loadedRows) inOrder(visit func(*apiv1.HistoryRecord) bool) func(*apiv1.
 				return false
 			}
 		}
-		return hasRows && paidAtOf(record.Data) != 0 || l.isApplied(record.Data) || visit(record)
+		return hasRows && paidAtOf(record) != 0 || l.isApplied(record.Data) || visit(record)
 	}
 }
 

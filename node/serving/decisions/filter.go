@@ -42,6 +42,12 @@ type Filter struct {
 	requiredTexts [][]byte // substrings that every matching record contains
 	tokens        tokenSet // hashes of the subject; a record must contain one
 	keys          searchedKeys
+	facts         []risk.Fact
+}
+
+// RequireFact limits the filter to the decisions with one value of an own fact.
+func (f *Filter) RequireFact(fact risk.Fact) {
+	f.facts, f.requiredTexts = append(f.facts, fact), append(f.requiredTexts, []byte(fact.Value))
 }
 
 // noOutcome is the filter's value for payments without a reported outcome.
@@ -136,7 +142,11 @@ func (f *Filter) mayHaveSubject(record []byte) bool {
 
 // matches reports whether a decision matches the filter. It ignores the filter's outcome.
 func (f *Filter) matches(d *apiv1.Decision) bool {
-	return d.Institution == f.institution && f.from <= d.AtMs && d.AtMs < f.to && (f.belowID == "" || d.Id < f.belowID) &&
+	return f.from <= d.AtMs && d.AtMs < f.to && (f.belowID == "" || d.Id < f.belowID) && f.matchesAtAnyTime(d)
+}
+
+func (f *Filter) matchesAtAnyTime(d *apiv1.Decision) bool {
+	return d.Institution == f.institution && !slices.ContainsFunc(f.facts, func(fact risk.Fact) bool { return d.OwnFacts[fact.Name] != fact.Value }) &&
 		(f.transactionID == "" || d.Payment.GetTransactionId() == f.transactionID) &&
 		(f.req.Phase == "" || d.Payment.GetPhase() == f.req.Phase) &&
 		f.matchesAdvice(d.Answer) && f.matchesReason(d.Answer) && f.matchesSubject(d.Subjects)

@@ -27,6 +27,8 @@ type Replay struct {
 	// authorizations of earlier checks matter. Set both before the first record.
 	WithGuests bool
 	StartsAt   int64
+	// IsEager applies each outcome at once.
+	IsEager bool
 
 	callbacks   Archive
 	institution string
@@ -159,7 +161,7 @@ func (r *Replay) addOutcome(o *apiv1.PaymentOutcome, institution string, fetch f
 		return
 	}
 	key := orderKey(institution, o.TransactionId, o.DecisionId)
-	if r.isNeededSetback(result) || result == outcome.Approved && id.Time() < r.StartsAt { // that check may have been stopped
+	if r.IsEager || r.isNeededSetback(result) || result == outcome.Approved && id.Time() < r.StartsAt { // that check may have been stopped
 		r.troubled[key] = true
 	}
 	order := cmp.Or(r.recent[key], r.older[key])

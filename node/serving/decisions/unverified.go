@@ -25,11 +25,13 @@ func (a *Archive) StoreUnverified(p *stored.Payment) {
 		d := shallowCopy(c.Source)
 		d.Facts, d.Evidence, d.Counters, d.Outcomes = nil, nil, nil, nil
 		if data, err := d.MarshalVT(); err == nil {
-			a.logs.Outcomes.Append(at, [2]uint64{}, slices.Insert(data, 0, kindUnverified))
+			a.logs.Outcomes.Append(at, [2]uint64{unverifiedKey(d)}, slices.Insert(data, 0, kindUnverified))
 		}
 	}
 	_ = a.logs.Outcomes.Flush() // Flush logs its errors
 }
+
+func unverifiedKey(d *apiv1.Decision) uint64 { return hashKey(kindUnverified, d.Id) }
 
 func isUnverified(record []byte) bool { return len(record) > 0 && record[0] == kindUnverified }
 

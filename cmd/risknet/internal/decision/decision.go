@@ -53,6 +53,7 @@ type decisionJSON struct {
 	OutcomesDeleted bool                 `json:"outcomes_deleted,omitempty"`
 	IsHistory       bool                 `json:"history,omitempty"`
 	Outcomes        []outcomeJSON        `json:"outcomes"`
+	Totals          []totalJSON          `json:"totals,omitempty"`             // set only by `decision show`
 	SimilarRefusals *shared.RefusalsJSON `json:"refusals_like_this,omitempty"` // set only by `decision show`
 }
 
@@ -136,24 +137,15 @@ func newDecisionJSON(d *apiv1.Decision) decisionJSON {
 // factsByName returns the facts as a map. It omits zero values, which rules cannot distinguish from
 // unknown values.
 func factsByName(f *apiv1.Facts) map[string]any {
-	// f.Signs counts recent indications that the payer's card is being misused.
 	facts := map[string]any{
 		"listed": f.Listed, "suspect": f.Suspect, "victim": f.Victim, "black": f.Black, "hint": f.Hint,
 		"watch": f.Watch,
 		"level": f.Level, "advice": f.Advice, "reporters": f.Reporters, "own": f.Own,
 		"confidence": f.Confidence, "origins": f.Origins,
-		"authority": f.Authority, "at_most": f.AtMost, "habit_payments": f.HabitPayments,
-		"habit_mean": f.HabitMean, "habit_spread": f.HabitSpread, "excess": f.Excess, "signs_7d": f.Signs,
-		"paid_count_today": f.PaidCountToday, "paid_amount_today": f.PaidAmountToday,
+		"authority": f.Authority, "at_most": f.AtMost,
 	}
-	byWindow := map[string][]int64{
-		"count_": f.Count, "amount_": f.Amount, "parties_": f.Parties, "declined_count_": f.DeclinedCount,
-		"fraud_count_": f.FraudCount, "refund_count_": f.RefundCount, "refund_amount_": f.RefundAmount,
-	}
-	for name, counts := range byWindow {
-		for i, n := range counts[:min(len(counts), rules.Windows)] {
-			facts[name+rules.WindowNames[i]] = n
-		}
+	for name, n := range f.CounterValues() {
+		facts[name] = n
 	}
 	for name, value := range facts {
 		switch value {
@@ -171,7 +163,7 @@ func factsByName(f *apiv1.Facts) map[string]any {
 }
 
 // printDecision prints a stored payment check: the request, the answer and its reasons.
-func printDecision(w io.Writer, d *apiv1.Decision, conditions map[string]string) {
+func printDecision(w io.Writer, d *apiv1.Decision, totals []totalJSON, programs []*rules.Program) {
 	out := newDecisionJSON(d)
 	fmt.Fprintf(w, "%s  %s  %s\n", cli.AdviceText(out.Answer.Advice), cli.LocalTime(d.AtMs),
 		cmp.Or(textform.OneLine(out.Payment.TransactionID), cli.Tr("(no transaction id)")))
@@ -192,12 +184,17 @@ func printDecision(w io.Writer, d *apiv1.Decision, conditions map[string]string)
 	}
 	fmt.Fprintf(w, "%s: %s\n", cli.Tr("asked"), strings.Join(queryText(d), ", "))
 	printCheckAnswer(w, out.Answer, out.Payment.Currency)
-	printRules(w, out.Answer, conditions)
+	printRules(w, out.Answer, programs)
 	if len(d.OwnFacts) > 0 {
 		cli.Printf(w, "own facts: %s\n", explain.OwnFacts(d))
 	}
+	for _, total := range totals {
+		total.print(w, d)
+	}
 	for _, c := range d.Counters {
-		cli.Printf(w, "counter %s: %s\n", c.Name, explain.CounterReading(c))
+		if !slices.ContainsFunc(totals, func(t totalJSON) bool { return t.total.Label == c.Name }) {
+			cli.Printf(w, "counter %s: %s\n", c.Name, explain.CounterReading(c))
+		}
 	}
 	if len(out.Facts) > 0 {
 		fmt.Fprintln(w, cli.Tr("facts used by the rules, in addition to the payment's fields:"))
@@ -258,8 +255,14 @@ func queryText(d *apiv1.Decision) (parts []string) {
 // printRules prints the condition of each rule that contributed to the answer.
 //
 // It skips answer.BrakedRules. Those rules stopped too many good payments, so the node ran their
-// versions from an earlier rule set, if any. The text in conditions does not apply to them.
-func printRules(w io.Writer, answer apiv1.Answer, conditions map[string]string) {
+// versions from an earlier rule set, if any. The text in programs does not apply to them.
+func printRules(w io.Writer, answer apiv1.Answer, programs []*rules.Program) {
+	conditions := map[string]string{}
+	for _, p := range programs {
+		for _, r := range p.Rules() {
+			conditions[r.ID] = r.When
+		}
+	}
 	for i, r := range answer.Reasons {
 		switch text := conditions[r.Rule]; {
 		case i > 0 && answer.Reasons[i-1].Rule == r.Rule: // a rule has a reason for each of its duties
@@ -286,22 +289,6 @@ func factsText(facts map[string]any) string {
 	return strings.Join(parts, ", ")
 }
 
-// loadRuleConditions returns the conditions of a rule set, keyed by rule id. The map is empty if
-// the set cannot be read.
-func loadRuleConditions(cmd *cobra.Command, c *client.Client, version uint32) map[string]string {
-	conditions := map[string]string{}
-	source, err := c.RuleSource(cmd.Context(), version)
-	if err != nil {
-		return conditions
-	}
-	if set, err := rules.Parse(source); err == nil {
-		for _, r := range set.Rules {
-			conditions[r.ID] = r.When
-		}
-	}
-	return conditions
-}
-
 const decisionIDDigits = 32
 
 func newDecisionShowCommand() *cobra.Command {
@@ -310,6 +297,10 @@ func newDecisionShowCommand() *cobra.Command {
 		Short: "Show why a payment got its advice",
 		Long: `Shows why a payment got its advice: the request, the reasons for the advice, the rules that matched,
 and the values that these rules used.
+
+For each counter that these rules read, it lists the stored payments behind the total, newest first,
+if you may search decisions. It also says how much of the total has no stored decision. Use --total
+to open any other counter value of the decision, or to get the next page.
 
 ID is the decision_id that the check returned. You can also select the payment with --transaction. If
 the payment was checked several times, --transaction shows the newest check in full and lists the
@@ -320,7 +311,12 @@ Nodes do not store identifiers such as card or phone numbers, so the output does
 		Args:    cobra.MaximumNArgs(1),
 	}
 	transaction := cmd.Flags().String("transaction", "", "transaction id that you sent when you checked the payment")
+	var totals totalFlags
+	totals.register(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if totals.after != "" && totals.name == "" {
+			return cli.Usagef("after: a cursor belongs to one total; add --total")
+		}
 		if (len(args) == 0) == (*transaction == "") {
 			return cli.Usagef("id: specify either a decision_id or --transaction")
 		}
@@ -340,15 +336,17 @@ Nodes do not store identifiers such as card or phone numbers, so the output does
 			if err != nil {
 				return err
 			}
-			out := newDecisionJSON(d)
+			out, programs := newDecisionJSON(d), explain.ProgramsOf(cmd.Context(), c, d.Answer)
+			if out.Totals, err = totals.open(cmd.Context(), c, d, programs); err != nil {
+				return err
+			}
+			if totals.name != "" {
+				return cli.Emit(cmd, out, func(w io.Writer) { out.Totals[0].print(w, d) })
+			}
 			out.SimilarRefusals = shared.CountSimilarRefusals(cmd, c, d)
 			return cli.Emit(cmd, out, func(w io.Writer) {
 				shared.AddReporterNames(cmd, c, d.Answer.GetReasons())
-				conditions := loadRuleConditions(cmd, c, d.Answer.GetRulesVersion())
-				for _, rule := range explain.OwnRulesOf(cmd.Context(), c, d.Answer) {
-					conditions[rule.ID] = rule.When
-				}
-				printDecision(w, d, conditions)
+				printDecision(w, d, out.Totals, programs)
 				out.SimilarRefusals.Print(w)
 				if len(olderDecisions) > 0 {
 					fmt.Fprintln(w, cli.Tr("other checks with the same transaction id:"))
