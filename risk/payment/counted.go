@@ -1,6 +1,8 @@
 package payment
 
 import (
+	"cmp"
+
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/risk/outcome"
 )
@@ -20,9 +22,12 @@ func IsCounted(phase risk.Phase, purpose risk.Purpose, hasAmountOrID bool) bool 
 
 // IsCountedByName is like [IsCounted], with the names that a request uses. They may be empty.
 func IsCountedByName(phaseName, purposeName string, hasAmountOrID bool) bool {
-	// An empty name gives zero, and a node refuses an invalid one.
-	phase, _ := risk.ParsePhase(phaseName)
-	purpose, _ := risk.ParsePurpose(purposeName)
+	// A node refuses an invalid name. The error for an empty one would be slow to build.
+	phase, _ := risk.ParsePhase(cmp.Or(phaseName, risk.PhasePre.String()))
+	var purpose risk.Purpose
+	if purposeName != "" {
+		purpose, _ = risk.ParsePurpose(purposeName)
+	}
 	return IsCounted(phase, purpose, hasAmountOrID)
 }
 
