@@ -19,7 +19,8 @@ type counterUse struct {
 	subjects       uint32 // a bit for each subject of the query that the key has
 
 	isRead, isWritten bool
-	isOlder           bool // it is the previous use under an older token key
+	isOlder           bool // it is the previous use in another generation
+	isBeside          bool // that generation is no older token key, so it has no link
 	isNamed           bool // party identifies a role
 	isPayer           bool
 	isOnlyCounted     bool // its amounts are not those of its role
@@ -28,21 +29,7 @@ type counterUse struct {
 // newestEpoch selects the token by which a subject is counted.
 const newestEpoch = ^risk.Epoch(0)
 
-func (d *counting) findOlderEpochs(q *Query) {
-	d.epochs = d.epochs[:0]
-	for i := range q.Subjects {
-		s := &q.Subjects[i]
-		for _, lookups := range q.tokensOf(i) {
-			for j := range lookups {
-				if epoch := lookups[j].Epoch; len(s.Asked) > 0 && epoch != s.Asked[0].Epoch && !slices.Contains(d.epochs, epoch) {
-					d.epochs = append(d.epochs, epoch)
-				}
-			}
-		}
-	}
-}
-
-// hashIn returns the hash of a subject under a token key. It returns 0 if there is none, or if i is negative.
+// hashIn returns the hash of a subject in a generation. It returns 0 if there is none, or if i is negative.
 func (w *workspace) hashIn(q *Query, i int, epoch risk.Epoch) uint64 {
 	switch {
 	case i >= firstFact:
@@ -197,10 +184,10 @@ func (w *workspace) partsOf(q *Query, c *usedCounter, first, second int) usePart
 // factSubject stands for an own fact.
 var factSubject Subject
 
-// addUse adds an identifier under each token key. A payment counts under the newest, and a rule reads their sum.
+// addUse adds an identifier in each generation. A payment counts in the first, and a rule reads their sum.
 // Distinct identifiers cannot be added up, so they are noted under all keys, and a rule reads the maximum.
 func (w *workspace) addUse(q *Query, c *usedCounter, use counterUse, parts useParts, share roleShare) {
-	d, s, salt, epochs := &w.counting, &factSubject, w.record.salt, w.counting.epochs
+	d, s, salt, epochs := &w.counting, &factSubject, w.record.salt, w.counting.generations
 	if parts.first != firstFact {
 		s = &q.Subjects[parts.first]
 	} else if parts.second < 0 || parts.second == secondFact { // no token key changes it
@@ -218,6 +205,9 @@ func (w *workspace) addUse(q *Query, c *usedCounter, use counterUse, parts usePa
 		epoch := newestEpoch
 		if i >= 0 {
 			epoch, use.isOlder, use.isWritten = epochs[i], true, use.isWritten && c.HasDistinct
+			if use.isBeside = epoch > q.firstEpoch(parts); epoch > epochMask && !changes(epoch, parts.first) && !changes(epoch, parts.second) {
+				continue
+			}
 		}
 		first, second := w.hashIn(q, parts.first, epoch), w.hashIn(q, parts.second, epoch)
 		if first == 0 || first == second || second == 0 && parts.second >= 0 { // a stolen card must not be familiar with itself
@@ -239,6 +229,14 @@ func (w *workspace) addUse(q *Query, c *usedCounter, use counterUse, parts usePa
 		}
 		d.uses = append(d.uses, use)
 	}
+}
+
+// firstEpoch returns the token key under which a use is written. One of its parts must be a subject.
+func (q *Query) firstEpoch(parts useParts) risk.Epoch {
+	if parts.first == firstFact {
+		return q.Subjects[parts.second].Asked[0].Epoch
+	}
+	return q.Subjects[parts.first].Asked[0].Epoch
 }
 
 // builtInKey derives a key from the subject under which releases up to v0.10.0 kept the same facts, in one table for all.

@@ -18,11 +18,11 @@ import (
 
 // counting is the part of a workspace for counters.
 type counting struct {
-	version  *[]*counters.Counter // of the registry
-	counters []usedCounter        // follows version
-	uses     []counterUse
-	epochs   []risk.Epoch // of the token keys that the subjects have, besides the newest
-	lines    prefetch.List
+	version     *[]*counters.Counter // of the registry
+	counters    []usedCounter        // follows version
+	uses        []counterUse
+	generations []risk.Epoch // that the subjects have, besides the first
+	lines       prefetch.List
 
 	subjectEvent counters.Event // see eventOf
 	coder        coder
@@ -52,7 +52,7 @@ func (w *workspace) useCounters(q *Query, wanted []*rules.Counter) {
 		d.counters = make([]usedCounter, all)
 	}
 	d.counters = d.counters[:len(*d.version)]
-	d.findOlderEpochs(q)
+	d.findGenerations(q)
 	rest, isOpen := wanted, !w.record.event.State.Has(counters.Qualifies) // a check has no verdict yet
 	for i, counter := range *d.version {
 		c, first := &d.counters[i], len(d.uses)
@@ -277,7 +277,7 @@ func isNews(e *counters.Event) bool {
 func (w *workspace) applyToSubjects(q *Query, c *usedCounter, fit conditionFit) {
 	for i := range c.uses {
 		use := &c.uses[i]
-		if use.isOlder && c.uses[i-1].isWritten && !c.uses[i-1].isOlder && c.rows == nil {
+		if use.isOlder && !use.isBeside && c.uses[i-1].isWritten && !c.uses[i-1].isOlder && c.rows == nil {
 			c.store.Link(c.uses[i-1].key, use.key, w.record.event.Now)
 		}
 		if !use.isWritten || w.record.event.State.Has(counters.IsOutcome) && w.record.kinds != ofPayments && c.Only.IsAboutHabit() && !use.isPayer {

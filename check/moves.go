@@ -105,21 +105,6 @@ func subjectHash(s *Subject) uint64 {
 	return 0
 }
 
-// olderHash returns the hash that a subject has under the token key of an older epoch, or 0. The subject must have a
-// countedToken.
-func olderHash(q *Query, subject int, epoch risk.Epoch) uint64 {
-	newest := countedToken(&q.Subjects[subject])
-	for _, lookups := range q.tokensOf(subject) {
-		for i := range lookups {
-			lookup := &lookups[i]
-			if lookup.Epoch != newest.Epoch && lookup.Epoch == epoch && lookup.Kind == newest.Kind && lookup.Scope == newest.Scope {
-				return hashToken(lookup.Kind, &lookup.Token)
-			}
-		}
-	}
-	return 0
-}
-
 // hashToken maps a token to a number that is the same in every process. It needs no hash function,
 // because tokens are keyed hashes already.
 func hashToken(kind risk.Kind, token *risk.Token) uint64 {

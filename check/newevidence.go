@@ -74,7 +74,7 @@ func (w *workspace) hasNewListing(e duty.Exception, key Key, firstInForce int) b
 		if hasNewAdvice && l.Reporter == second.Reporter && second.MayBelongToListing(l.ID.Leaf, l.ReportedAt) {
 			return true
 		}
-		isNew := e.YieldsToListing(l.ID.Leaf, l.ReportedAt) || e.YieldsToRevision(found.ListingDetail, baseline)
+		isNew := e.YieldsToListing(found.FirstLeaf(), l.ReportedAt) || e.YieldsToRevision(found.ListingDetail, baseline)
 		if isNew && appliesIn(found.ListingDetail, w.phase) {
 			return true
 		}

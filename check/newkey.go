@@ -11,7 +11,7 @@ import (
 )
 
 // keyChanges says from when the counters are complete. While two token keys are in use, a check links a subject's
-// counts under both, but not its counterparties. After that, only a raw identifier can; see [Query.Closed].
+// counts under both, but not its counterparties. After that, it needs [Query.Closed].
 type keyChanges struct{ counts, parties keyChange }
 
 type keyChange struct {

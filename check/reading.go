@@ -23,6 +23,10 @@ func (w *workspace) setVelocity(q *Query, isRead bool) {
 		w.addForeignNote()
 		return
 	}
+	if w.followEarlierCheck(q) {
+		w.describePayment(q)
+		w.useCounters(q, wanted)
+	}
 	w.takeTurn(q)
 	w.identifyPayment(q)
 	if w.warmCounters(); !isRead {
@@ -100,11 +104,11 @@ func (w *workspace) readIdentifier(c *usedCounter, uses []counterUse, all *count
 		return
 	}
 	keys := 0
-	for use := uses[0]; keys < len(uses) || all.Former != 0 && keys < maxLinks; keys++ {
+	for use := uses[0]; keys < len(uses) || all.Former != 0 && keys < len(uses)+maxLinks; keys++ {
 		if keys < len(uses) {
 			use = uses[keys]
 		} else {
-			use.key, use.isOlder, use.isWritten = all.Former, true, c.HasDistinct
+			use.key, use.isOlder, use.isBeside, use.isWritten = all.Former, true, false, c.HasDistinct
 		}
 		var part counters.Values
 		e := w.eventOf(c, &use)
@@ -114,8 +118,9 @@ func (w *workspace) readIdentifier(c *usedCounter, uses []counterUse, all *count
 			part.Distinct += rows.Distinct // an identifier in both counts twice
 			addValues(&part, &rows)
 		}
-		addValues(all, &part)
-		all.Former = part.Former
+		if addValues(all, &part); !use.isBeside {
+			all.Former = part.Former
+		}
 	}
 	if all.Lost.Count == 0 && !c.IsBuiltIn {
 		all.History = w.historyOf(c, keys > 1)

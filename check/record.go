@@ -206,7 +206,7 @@ func (w *workspace) encodeSubject(q *Query, i int) {
 			c.hash(&hash)
 		}
 		add(newest.Epoch, subjectHash(s))
-		for _, epoch := range w.counting.epochs {
+		for _, epoch := range w.counting.generations {
 			if hash := olderHash(q, i, epoch); hash != 0 {
 				add(epoch, hash)
 			}

@@ -1,6 +1,7 @@
 package check
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/risknet/risknet/check/internal/attempts"
@@ -50,11 +51,7 @@ func (w *workspace) describeAttempt(q *Query) {
 	if idHash != 0 && w.record.kinds != 1<<rules.Refunded {
 		w.attempt.Order = max(1, attempts.MixHashes(idHash, letters^w.record.salt))
 		w.blankOrder = max(1, attempts.MixHashes(idHash, w.record.salt))
-		w.addParties(q, risk.RolePayer)
-		w.addParties(q, risk.RolePayee)
-		if payer := w.parties[risk.RolePayer]; payer >= 0 && q.Subjects[payer].Kind == risk.KindDevice {
-			w.attempt.Parties.Add(risk.RolePayer, risk.KindDevice, 0) // it may change, so the attempt only notes that there is one
-		}
+		w.attempt.Parties = w.partiesIn(q, newestEpoch)
 	}
 	// Here a placeholder is as good as any payee. A stored answer has only tokens, which do not reveal
 	// every placeholder, and a correction must find the same hash.
@@ -87,21 +84,30 @@ func (w *workspace) findAttempt(find func(*attempts.Check) attempts.Attempt) {
 	}
 }
 
-// addParties adds the identifiers of a role to w.attempt. Device and address can change during a payment.
-func (w *workspace) addParties(q *Query, role risk.Role) {
-	for i := range q.Subjects {
-		s := &q.Subjects[i]
-		if s.Role != role || s.Kind == risk.KindDevice || s.Kind == risk.KindIP {
-			continue
-		}
-		hash := w.countedHash(q, i)
-		if s.IsName && payment.IsParty(role, s.IsName, s.IsPlaceholder) {
-			hash = subjectHash(s)
-		}
-		if hash != 0 {
-			w.attempt.Parties.Add(role, s.Kind, hash)
+// partiesIn returns the identifiers of the payer and the payee in a generation. Device and address can change during a payment.
+func (w *workspace) partiesIn(q *Query, generation risk.Epoch) (parties attempts.Identifiers) {
+	for _, role := range [...]risk.Role{risk.RolePayer, risk.RolePayee} {
+		for i := range q.Subjects {
+			s := &q.Subjects[i]
+			if s.Role != role || s.Kind == risk.KindDevice || s.Kind == risk.KindIP {
+				continue
+			}
+			hash := w.countedHash(q, i)
+			if s.IsName && payment.IsParty(role, s.IsName, s.IsPlaceholder) {
+				hash = subjectHash(s)
+			}
+			if hash != 0 && generation != newestEpoch {
+				hash = cmp.Or(olderHash(q, i, generation), hash)
+			}
+			if hash != 0 {
+				parties.Add(role, s.Kind, hash)
+			}
 		}
 	}
+	if payer := w.parties[risk.RolePayer]; payer >= 0 && q.Subjects[payer].Kind == risk.KindDevice {
+		parties.Add(risk.RolePayer, risk.KindDevice, 0) // it may change, so the attempt only notes that there is one
+	}
+	return parties
 }
 
 // hashID returns the hash of a transaction id, or 0 if there is none.

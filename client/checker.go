@@ -215,7 +215,7 @@ func (run *checkRun) prepare(b *batch) {
 		if row.Fault != "" {
 			continue
 		}
-		q, err := run.makeQuestion(row)
+		q, err := run.makeQuestion(row, &b.loaded[i].rowResult)
 		if errors.Is(err, ErrNoUnit) {
 			b.answers, b.fatalErr = b.answers[:i], ambiguousUnitAfterRowsError(row.Line, err)
 			break
@@ -244,7 +244,7 @@ func (run *checkRun) prepare(b *batch) {
 var errNoCurrency = problem.Errorf("currency: required with an amount; %s",
 	problem.Remedy("add a column of currencies, or pass --currency CNY to risknet check", "add a column of currencies"))
 
-func (run *checkRun) makeQuestion(row *Row) (Question, error) {
+func (run *checkRun) makeQuestion(row *Row, result *rowResult) (Question, error) {
 	q := run.Template
 	q.subjects = slices.Clip(q.subjects)
 	if q.Payment != nil {
@@ -256,7 +256,7 @@ func (run *checkRun) makeQuestion(row *Row) (Question, error) {
 				run.columns[pair[0]].Field, a, run.columns[pair[0]].Name, b, run.columns[pair[1]].Name)
 		}
 	}
-	if err := q.setCells(run.columns, row); err != nil {
+	if err := q.setCells(run.columns, row, result.takesMoneyBack()); err != nil {
 		return q, err
 	}
 	return q, cmp.Or(refuseYuanInOtherCurrency(run.columns, row, q.Payment.GetCurrency()), q.Validate())
@@ -580,7 +580,7 @@ func (c *Checker) RunOffline(ctx context.Context, rows *RowReader, keys *Keyring
 		}
 		answer := Answer{Line: row.Line, Error: row.Fault}
 		if row.Fault == "" {
-			q, err := run.makeQuestion(&row)
+			q, err := run.makeQuestion(&row, &rowResult{})
 			if errors.Is(err, ErrNoUnit) {
 				return answered, ambiguousUnitAfterRowsError(row.Line, err)
 			}

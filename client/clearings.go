@@ -74,7 +74,7 @@ func (run *importRun) refuseCleared(index *earlierListings, parts []casePart, to
 // refuseAsRepeat lets a node judge the evidence. subject has the list and the risk code of the cleared listing.
 func (run *importRun) refuseAsRepeat(cleared *earlierMatch, subject casePart) (rejection, err error) {
 	if cleared.isOld {
-		if err := subject.setTokens(cleared.under, risk.Token{}); err != nil {
+		if err := subject.setTokens(cleared.under, risk.Token{}, nil); err != nil {
 			return nil, err
 		}
 	}

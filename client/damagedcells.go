@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"unicode"
 
 	"golang.org/x/text/unicode/norm"
 
@@ -22,6 +23,8 @@ var (
 	errEscapedLink = problem.Errorf("contains an HTML escape such as &amp;, so it differs from the link that a browser sends; replace &amp; with &, or %s",
 		problem.Remedy("add --exact if the link is correct", "select “are genuine” under “Long numbers that end in zeros” if the link is correct"))
 	errSeveralInCell = problem.Errorf("contains several identifiers in one cell; put each in its own row, or %s",
+		problem.Remedy("add --exact if it is one identifier", "select “are genuine” under “Long numbers that end in zeros” if it is one identifier"))
+	errLabel = problem.Errorf("has a name after the merchant's number, so payments with only the number would pass; remove the name, or %s",
 		problem.Remedy("add --exact if it is one identifier", "select “are genuine” under “Long numbers that end in zeros” if it is one identifier"))
 )
 
@@ -55,6 +58,11 @@ func refuseDamagedCell(kind risk.Kind, cell string) error {
 		return listfile.AddFieldName(kind.String(), errEscapedLink)
 	case hasSeveralIdentifiers(kind, cell):
 		return listfile.AddFieldName(kind.String(), errSeveralInCell)
+	case kind == risk.KindMerchant && strings.ContainsFunc(cell, unicode.IsSpace):
+		s, _ := token.Normalise(kind, cell) // the caller reports an error
+		if _, isLabel := s.WithoutLabel(); isLabel {
+			return listfile.AddFieldName(kind.String(), errLabel)
+		}
 	}
 	return nil
 }

@@ -26,6 +26,7 @@ type earlierListing struct {
 	ruling     string // see risk.RulingBinding
 	complaint  string // the ID of the newest one
 	content    uint64 // see hashContent; only of a listing that may move
+	since      uint64 // the ledger index from which that content dates
 	isFalse    bool   // lifted as a false report
 	isCurrent  bool
 }
@@ -71,7 +72,7 @@ func (run *importRun) indexListing(index *earlierListings, l *apiv1.Listing) err
 	isOld := risk.Epoch(l.Epoch) != run.Keys.ring.Newest() || e.origin != e.source
 	if e.isCurrent && (isOld || index.hasOlderForm) {
 		item, body, _ := itemAndBody(l) // an unknown value makes it differ
-		e.content = hashContent(item.Level, body)
+		e.content, e.since = hashContent(item.Level, body), l.ContentLeaf
 	}
 	e.endedAt = cmp.Or(l.EndedAtMs, l.ExpiresAtMs)
 	copy(e.plainToken[:], l.PlainToken)

@@ -54,7 +54,7 @@ func (e Exception) normalise() (token.Subject, error) {
 }
 
 // makeOverrides returns the override for the identifier as it is spelt. If the identifier has another plain
-// spelling, the override for that follows.
+// spelling, or is a merchant's label, the override for that follows.
 func (c *Client) makeOverrides(ctx context.Context, e Exception) (list []*apiv1.Override, err error) {
 	keys, err := c.Keyring(ctx)
 	if err != nil {
@@ -64,7 +64,7 @@ func (c *Client) makeOverrides(ctx context.Context, e Exception) (list []*apiv1.
 	if err != nil {
 		return nil, err
 	}
-	for tokens := range slices.Chunk(keys.findingTokens(subject), len(keys.ring.Epochs())) {
+	for tokens := range slices.Chunk(keys.exceptionTokens(subject), len(keys.ring.Epochs())) {
 		override := &apiv1.Override{Kind: e.Kind.String(), Tokens: toRequestTokens(tokens), Advice: e.Advice.String(),
 			ExpiresAtMs: e.Until.UnixMilli(), Comment: e.Comment}
 		if subject.Scope != (risk.Scope{}) {

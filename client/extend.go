@@ -316,6 +316,10 @@ func itemAndBody(listing *apiv1.Listing) (risk.Item, risk.ListingBody, error) {
 		errs = append(errs, fmt.Errorf("token: %s is not a valid token", hex.EncodeToString(listing.Token)))
 	}
 	copy(body.PlainToken[:], listing.PlainToken)
+	body.FormerTokens = make([]risk.Token, len(listing.FormerTokens))
+	for i, token := range listing.FormerTokens {
+		copy(body.FormerTokens[i][:], token)
+	}
 	for _, e := range listing.Evidence {
 		evidence := risk.Evidence{Type: e.Type}
 		copy(evidence.Hash[:], e.Hash)

@@ -64,6 +64,8 @@ func readResult(columns []Column, row *Row) (r rowResult, err error) {
 			r.add(listfile.ParseLabel(text), text)
 		case c.Field == listfile.RowStatus || c.Field == fieldOldDecision:
 			r.add(c.PaymentResult(text), text)
+		case listfile.IsChargebackType(c, text):
+			r.add(paymentoutcome.ChargedBack.String(), text)
 		}
 	}
 	if r.reportedAt != 0 && r.finding == paymentoutcome.None && r.authorization != paymentoutcome.Declined { // only a fraud is reported
@@ -78,7 +80,7 @@ func (r *rowResult) add(name, text string) {
 	switch r.step = max(r.step, step); {
 	case listfile.IsReversal(text):
 		r.authorization = paymentoutcome.Reversed
-	case name == "unpaid" && listfile.IsOpenState(text):
+	case (name == "unpaid" || name == "") && listfile.IsOpenState(text):
 		r.unclear, r.isOpen = text, true
 	case name == "unpaid", result == paymentoutcome.Declined:
 		r.authorization = max(r.authorization, paymentoutcome.Declined)
@@ -91,6 +93,11 @@ func (r *rowResult) add(name, text string) {
 	default:
 		r.unclear = text
 	}
+}
+
+// takesMoneyBack reports whether the row may be booked with a minus.
+func (r *rowResult) takesMoneyBack() bool {
+	return r.authorization == paymentoutcome.Reversed || r.finding == paymentoutcome.ChargedBack
 }
 
 // hasFinding reports whether the row has a finding to record.
@@ -176,7 +183,7 @@ func (s *paymentSteps) read(columns []Column, row *Row) (key uint64, at int64) {
 		case c.Field == "time":
 			at, _ = parseLocalTime(text) // the row's question reports an error
 		case c.Field == "transaction_id", strings.HasPrefix(c.Field, "amount"), isPayeeColumn(c), c.Field == "payer.card", c.Field == "payer.account":
-			key, hasID = key*31+maphash.String(s.seed, text), hasID || c.Field == "transaction_id" && text != ""
+			key, hasID = key*31+maphash.String(s.seed, strings.TrimPrefix(text, "-")), hasID || c.Field == "transaction_id" && text != ""
 		}
 	}
 	if !hasID {

@@ -62,6 +62,7 @@ var contentSeed = maphash.MakeSeed()
 // hashContent returns a hash of what a listing says, apart from its token.
 func hashContent(level risk.Level, body risk.ListingBody) uint64 {
 	body.Token, body.PlainToken, body.Epoch = risk.Token{1}, risk.Token{}, 1
+	body.FormerTokens = nil
 	data, _ := body.Encode() // it was decoded from a valid body
 	return maphash.Bytes(contentSeed, append(data, byte(level)))
 }

@@ -90,7 +90,7 @@ func (run *importRun) makeListing(
 		return report.Item, risk.Body{}, nil // the body is not needed
 	}
 	previouslyMasked, wasCut := report.maskedField, report.hasCutNote
-	item, body, err := report.makeListing(s, lookup, run.Keys.plainToken(s))
+	item, body, err := report.makeListing(s, lookup, run.Keys)
 	if err == nil {
 		err = run.countMasked(report, previouslyMasked)
 	}

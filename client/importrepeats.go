@@ -116,7 +116,7 @@ func (b *recordBatch) add(keys *Keyring, report *Report, parts []casePart) {
 	record := slices.Clone(parts)
 	for i := range record {
 		part := &record[i]
-		if item, body, err := report.makeListing(part.subject, part.token, keys.plainToken(part.subject)); err == nil {
+		if item, body, err := report.makeListing(part.subject, part.token, keys); err == nil {
 			b.Items, b.Bodies, b.records = append(b.Items, item), append(b.Bodies, body), append(b.records, record)
 		}
 	}

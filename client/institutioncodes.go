@@ -41,7 +41,7 @@ func decodeCodes(in *apiv1.InstitutionCodes) (*risk.InstitutionCodes, error) {
 			}
 		}
 		for _, name := range institution.Names {
-			entry.Names = append(entry.Names, risk.InstitutionName{Name: name.Name, RetiredAt: name.RetiredAtMs})
+			entry.Names = append(entry.Names, risk.InstitutionName{Name: name.Name, RetiredAt: name.RetiredAtMs, IsAbsorbed: name.Absorbed})
 		}
 		directory.List = append(directory.List, entry)
 	}

@@ -21,7 +21,7 @@ import (
 // look up. A Keyring is immutable.
 type Keyring struct {
 	ring    *token.Keyring
-	closed  []*token.Keyring // one for each closed key; see closedkeys.go
+	closed  []*token.Keyring // one for each closed key, the newest first
 	scopes  token.ScopesInUse
 	codes   *token.Codes // institution codes; nil if there are none
 	version uint64
@@ -30,6 +30,8 @@ type Keyring struct {
 	hasCardsWithoutLuhn bool
 	// hasDuties is set from [risk.FirstProtocolWithDuties] on.
 	hasDuties bool
+	// sendsClosedTokens is set if nodes read the tokens of closed keys only for their counters.
+	sendsClosedTokens bool
 }
 
 // NewKeyring builds a keyring from a node's response.
@@ -37,6 +39,7 @@ func NewKeyring(in *apiv1.KeyringResponse) (*Keyring, error) {
 	k := &Keyring{version: in.ScopesVersion}
 	k.hasCardsWithoutLuhn = in.Protocol >= cardsWithoutLuhnProtocol
 	k.hasDuties = in.Protocol >= risk.FirstProtocolWithDuties
+	k.sendsClosedTokens = in.Protocol >= risk.FirstProtocolWithFormerTokens
 	for _, s := range in.Scopes {
 		k.scopes.Set(risk.Scope{Family: risk.Family(s.Family), Length: uint8(s.Length)})
 	}
@@ -53,6 +56,9 @@ func NewKeyring(in *apiv1.KeyringResponse) (*Keyring, error) {
 			return nil, err
 		}
 		k.closed = append(k.closed, ring.WithCodes(k.codes))
+	}
+	if len(k.closed) > 0 {
+		k.ring = k.ring.WithClosedKey(k.closed[0])
 	}
 	return k, nil
 }
@@ -173,11 +179,26 @@ func (k *Keyring) tokensForCheck(s token.Subject, buffer []risk.TokenLookup) []r
 	return buffer
 }
 
+// tokensForPayment is like tokensForCheck, but ends with the tokens under which counters may have earlier payments.
+func (k *Keyring) tokensForPayment(s token.Subject, buffer []risk.TokenLookup) []risk.TokenLookup {
+	const share = risk.MaxTokenLookups / risk.MaxSubjects
+	buffer = k.tokensForCheck(s, buffer)
+	limit := max(len(buffer), share)
+	for i := 0; k.sendsClosedTokens && i < len(k.closed); i++ {
+		buffer = k.closed[i].AppendSubjectLookups(buffer, token.SubjectForLookup(s), k.scopes)
+	}
+	return buffer[:min(len(buffer), limit)]
+}
+
 // makeSubject converts a normalised identifier to a check subject with its tokens.
 func (k *Keyring) makeSubject(
 	role string, s token.Subject, buffer []risk.TokenLookup,
 ) (*apiv1.Subject, []risk.TokenLookup) {
 	buffer = k.tokensForCheck(s, buffer)
+	return subjectWithTokens(role, s, buffer), buffer
+}
+
+func subjectWithTokens(role string, s token.Subject, buffer []risk.TokenLookup) *apiv1.Subject {
 	out := &apiv1.Subject{Kind: s.Kind.String(), Role: role, Tokens: make([]*apiv1.AskedToken, len(buffer))}
 	out.Acquirer = acquirerToSend(role, s)
 	tokens := make([]apiv1.AskedToken, len(buffer))
@@ -195,7 +216,7 @@ func (k *Keyring) makeSubject(
 		}
 		out.Tokens[i] = t
 	}
-	return out, buffer
+	return out
 }
 
 // marksOf returns what a node cannot tell from the tokens of a check's subject.
@@ -215,11 +236,7 @@ func (k *Keyring) newestEpochToken(kind risk.Kind, raw string) (risk.TokenLookup
 }
 
 // plainToken returns the second token of a new listing or protection of s, or zero if it needs none.
-// k is nil in a dry run.
 func (k *Keyring) plainToken(s token.Subject) risk.Token {
-	if k == nil {
-		return risk.Token{}
-	}
 	if tokens := k.ring.PlainTokens(s); tokens != nil {
 		return tokens[0].Token
 	}
@@ -229,6 +246,14 @@ func (k *Keyring) plainToken(s token.Subject) risk.Token {
 // findingTokens returns the tokens by which checks find a new listing of s, for each epoch in use.
 func (k *Keyring) findingTokens(s token.Subject) []risk.TokenLookup {
 	return append(k.ring.ListingTokens(s), k.ring.PlainTokens(s)...)
+}
+
+// exceptionTokens is like findingTokens, but also has those of the merchant behind a label.
+func (k *Keyring) exceptionTokens(s token.Subject) []risk.TokenLookup {
+	if merchant, isLabel := s.WithoutLabel(); isLabel {
+		return append(k.findingTokens(s), k.ring.ListingTokens(merchant)...)
+	}
+	return k.findingTokens(s)
 }
 
 // ListingToken returns the token under which an identifier is listed or protected now.

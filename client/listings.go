@@ -162,7 +162,7 @@ func (c *Client) ListingsOfSubject(ctx context.Context, keys *Keyring, s token.S
 		if err != nil {
 			return nil, err
 		}
-		all = append(all, list...)
+		all = appendNewListings(all, list)
 	}
 	return all, nil
 }

@@ -32,7 +32,7 @@ func (c *Client) overridesUnderOtherCodes(ctx context.Context, e Exception) (lis
 	if len(keys.codes.AppendAliases(nil, subject.Kind, subject.Value)) == 0 {
 		return nil, nil
 	}
-	current := keys.findingTokens(subject)
+	current := keys.exceptionTokens(subject)
 	others := slices.DeleteFunc(keys.ring.ExactTokens(subject), func(t risk.TokenLookup) bool { return slices.Contains(current, t) })
 	for tokens := range slices.Chunk(others, risk.MaxLiveEpochs) {
 		list = append(list, &apiv1.Override{Kind: e.Kind.String(), Tokens: toRequestTokens(tokens)})

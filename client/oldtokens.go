@@ -13,6 +13,8 @@ import (
 // it renews a suspended, disputed or capped listing, and refuses a cleared subject without new evidence.
 // Once no decision applies, the next import moves the listing.
 //
+// A listing under an absorbed code stays too, because checks, watches and limits find it there.
+//
 // A capped listing moves once the hub has repeated its ruling. The new report cites the old
 // listing, and the network copies the ruling from there, so the subject is never listed without its cap.
 
@@ -73,7 +75,10 @@ func (run *importRun) findDecisions(parts []casePart, tokens [][]risk.TokenLooku
 		if err != nil {
 			return nil, err
 		}
-		if mustStay {
+		isOnlyMerged := func(m earlierMatch) bool {
+			return run.Keys.ring.IsUnderAbsorbedCode(parts[m.part].subject, m.under.Token)
+		}
+		if mustStay || slices.ContainsFunc(r, isOnlyMerged) {
 			staying = append(staying, r...)
 		}
 	}
@@ -86,7 +91,28 @@ func (run *importRun) findDecisions(parts []casePart, tokens [][]risk.TokenLooku
 	if !slices.ContainsFunc(reports, func(r earlierReport) bool { return r[0].isCurrent }) {
 		return index.findOldRuling(tokens[0]), nil
 	}
-	return citeRulings(&parts[0], replaced), nil
+	if staying = citeRulings(&parts[0], replaced); len(staying) > 0 {
+		return staying, nil
+	}
+	return nil, run.nameReplacedTokens(parts, replaced)
+}
+
+// nameReplacedTokens connects a record with the listings that it moves to a new key. If it says the same, it keeps their
+// age, so that an exception goes on softening it. After a complaint, an exception must be decided anew.
+func (run *importRun) nameReplacedTokens(parts []casePart, replaced []earlierReport) (err error) {
+	for _, r := range replaced {
+		isUnchanged := len(replaced) == 1 && r[0].complaint == "" && r[0].ruling == risk.NoRuling && !r.differsFrom(parts)
+		for _, m := range r {
+			if former, ok := run.Keys.ring.FormerToken(m.under); ok && err == nil {
+				err = parts[m.part].editBody(func(content *risk.ListingBody) {
+					if content.AddFormerTokens(former); isUnchanged {
+						content.SinceLeaf = m.since
+					}
+				})
+			}
+		}
+	}
+	return err
 }
 
 // findOldRuling returns a listing whose ruling a new listing of the subject can inherit only under an older
@@ -200,7 +226,7 @@ func (run *importRun) useOldTokens(parts []casePart, listings []earlierMatch) er
 		if first.isCurrent { // under a newer mark, the record would count as another list's
 			part.item.Origin = first.origin
 		}
-		if err := part.setTokens(lookup, plain); err != nil {
+		if err := part.setTokens(lookup, plain, ring.FormerTokens(part.subject, lookup.Epoch)); err != nil {
 			return err
 		}
 	}
@@ -220,11 +246,13 @@ func lookupInEpoch(lookups []risk.TokenLookup, epoch risk.Epoch) risk.TokenLooku
 	return risk.TokenLookup{}
 }
 
-func (p *casePart) setTokens(lookup risk.TokenLookup, plain risk.Token) error {
+func (p *casePart) setTokens(lookup risk.TokenLookup, plain risk.Token, former []risk.Token) error {
 	p.token = lookup
 	p.key.token, p.key.origin = lookup.Token, p.item.Origin
 	return p.editBody(func(content *risk.ListingBody) {
 		content.Token, content.PlainToken, content.Epoch = lookup.Token, plain, lookup.Epoch
+		content.FormerTokens = nil
+		content.AddFormerTokens(former...)
 	})
 }
 

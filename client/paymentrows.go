@@ -27,8 +27,8 @@ func withMoreFields(o RowOptions, fields []listfile.Field) RowOptions {
 }
 
 // setCells fills a question from a row. If all its identifiers are placeholders, one is kept, so that the
-// response explains the problem.
-func (q *Question) setCells(columns []Column, row *Row) error {
+// response explains the problem. isUnsigned ignores the sign of the amount.
+func (q *Question) setCells(columns []Column, row *Row, isUnsigned bool) error {
 	isRefund := listfile.IsRefundByType(columns, row)
 	placeholder := -1
 	for i, c := range columns {
@@ -37,7 +37,7 @@ func (q *Question) setCells(columns []Column, row *Row) error {
 		case listfile.IsPayerPlaceholder(c.Field, text):
 			placeholder = i
 		default:
-			if err := q.setCell(c.Field, text, isRefund); err != nil {
+			if err := q.setCell(c.Field, text, isRefund || isUnsigned); err != nil {
 				return err
 			}
 		}
@@ -51,12 +51,12 @@ func (q *Question) setCells(columns []Column, row *Row) error {
 	return nil
 }
 
-func (q *Question) setCell(field, text string, isRefund bool) error {
+func (q *Question) setCell(field, text string, isUnsigned bool) error {
 	isAmount := strings.HasPrefix(field, "amount")
 	if isAmount && token.IsMissing(text) {
 		return problem.Errorf("amount: %s marks a missing value; fill in the amount paid", text)
 	}
-	if isAmount && isRefund {
+	if isAmount && isUnsigned {
 		text = strings.TrimPrefix(text, "-")
 	}
 	return q.SetLenient(field, text)

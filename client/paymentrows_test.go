@@ -27,7 +27,7 @@ func TestRefundsAndPlaceholdersInAFileOfChecks(t *testing.T) {
 			t.Fatal(err)
 		}
 		run := &checkRun{Checker: &Checker{}, columns: rows.Columns, sameFieldPairs: columnsSharingField(rows.Columns)}
-		q, err := run.makeQuestion(&rows.Peek()[0])
+		q, err := run.makeQuestion(&rows.Peek()[0], &rowResult{})
 		if err != nil || q.Payment.GetRefund() != c.isRefund || q.Payment.GetAmount() != 500 || len(q.subjects) != c.subjects {
 			t.Errorf("%s: got %v with %d subjects, %v", c.row, q.Payment, len(q.subjects), err)
 		}

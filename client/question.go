@@ -253,7 +253,8 @@ func (q *Question) Request(k *Keyring, scratch []risk.TokenLookup) (*apiv1.Check
 	for i := range q.subjects {
 		s := &q.subjects[i]
 		if k.sendsTokens(s) {
-			in.Subjects[i], scratch = k.makeSubject(s.role, s.subject, scratch)
+			scratch = k.tokensForPayment(s.subject, scratch)
+			in.Subjects[i] = subjectWithTokens(s.role, s.subject, scratch)
 			in.Subjects[i].NameOnly, in.Subjects[i].Placeholder = marksOf(s.subject)
 		} else {
 			in.Subjects[i] = &apiv1.Subject{Kind: s.subject.Kind.String(), Role: s.role}

@@ -391,7 +391,7 @@ func RefuseBroadIdentifier(s token.Subject) error {
 
 // makeListing builds the item and body that list an identifier's token. Many people share a name,
 // so a listing by name gets a special category, and its advice is capped at step_up.
-func (r *Report) makeListing(s token.Subject, asked risk.TokenLookup, plain risk.Token) (risk.Item, risk.Body, error) {
+func (r *Report) makeListing(s token.Subject, asked risk.TokenLookup, keys *Keyring) (risk.Item, risk.Body, error) {
 	it, content := r.Item, r.Body
 	it.SourceDate = r.sourceDate()
 	if r.Delisted != 0 && r.Delisted < it.Expiry {
@@ -402,8 +402,11 @@ func (r *Report) makeListing(s token.Subject, asked risk.TokenLookup, plain risk
 	}
 	it.Kind, it.Scope = asked.Kind, asked.Scope
 	content.Token = asked.Token
-	content.PlainToken = plain
 	content.Epoch = asked.Epoch
+	if keys != nil { // nil in a dry run
+		content.PlainToken = keys.plainToken(s)
+		content.AddFormerTokens(keys.ring.FormerTokens(s, asked.Epoch)...)
+	}
 	if content.Action == 0 {
 		content.Action = DefaultAdvice(it.List, it.Level)
 	}
@@ -622,5 +625,5 @@ func (r *Report) Listing(keys *Keyring) (risk.Item, risk.Body, error) {
 	if err != nil {
 		return risk.Item{}, risk.Body{}, err
 	}
-	return r.makeListing(subject, keys.ring.ListSubject(subject), keys.plainToken(subject))
+	return r.makeListing(subject, keys.ring.ListSubject(subject), keys)
 }

@@ -42,6 +42,21 @@ func (c *Client) SealingKeys(
 	return keys, response.GetReporters(), err
 }
 
+// CurrentListings replaces each listing that a new token key has moved by its successor.
+func (c *Client) CurrentListings(ctx context.Context, listings ...risk.ListingID) ([]risk.ListingID, error) {
+	current := slices.Clone(listings)
+	for batch := range slices.Chunk(current, risk.MaxItems) {
+		response, err := c.fetchKeysAndRefusals(ctx, batch)
+		for i := 0; err == nil && i < min(len(batch), len(response.CurrentListings)); i++ {
+			batch[i], err = risk.ParseItemID(response.CurrentListings[i])
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	return current, nil
+}
+
 func (c *Client) fetchKeysAndRefusals(
 	ctx context.Context, listings []risk.ListingID,
 ) (*apiv1.SealingKeysResponse, error) {

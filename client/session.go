@@ -296,7 +296,7 @@ func (k *Keyring) appendSubject(
 	if !k.sendsTokens(s) {
 		return closeField(appendText(data, 5, s.invalidReason), subject), scratch
 	}
-	scratch = k.tokensForCheck(s.subject, scratch)
+	scratch = k.tokensForPayment(s.subject, scratch)
 	for i := range scratch {
 		lookup := &scratch[i]
 		var token int

@@ -68,6 +68,7 @@ type UndoPlan struct {
 	UndoHints
 
 	toEnd, toRestore, toReinstate []risk.ListingID
+	isRotating                    bool             // two token keys are in use, so the range may have moved listings
 	endedEarlier                  []risk.ListingID // ended by an earlier undo
 	inForce                       []risk.ListingID // current reports that were created or revised in the range
 	suspended                     []risk.ListingID // reports that were suspended with this range
@@ -136,6 +137,13 @@ func (c *Client) PlanUndo(ctx context.Context, r UndoRange, progress func(count 
 		return nil, err
 	}
 	plan := collector.makePlan()
+	if len(plan.toEnd) > 0 && len(plan.toReinstate) > 0 {
+		network, err := c.Network(ctx)
+		if err != nil {
+			return nil, err
+		}
+		plan.isRotating = len(network.Epochs) > 1
+	}
 	if r.SkipsPreview {
 		return plan, nil
 	}
@@ -531,6 +539,10 @@ func (u *UndoRun) Undo(ctx context.Context, p *UndoPlan, isAbuse bool) (UndoResu
 		ids     []risk.ListingID
 		counter *int
 	}{{toEnd, &u.result.Ended}, {p.toRestore, &u.result.Restored}, {p.toReinstate, &u.result.Reinstated}}
+	// The subject of a moved listing must stay listed throughout. A draft keeps the order that needs no second try.
+	if author, isAuthor := u.Sender.(*Author); p.isRotating && isAuthor && author.draftWriter == nil {
+		slices.Reverse(steps)
+	}
 	for _, step := range steps {
 		if err := u.sendAll(ctx, step.ids, step.counter, send); err != nil {
 			return u.result, err

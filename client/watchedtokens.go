@@ -51,6 +51,9 @@ func (r *watchReader) read(rows *RowReader, exact bool, reject func(line int, er
 		if plain := r.keys.ring.PlainTokens(s); plain != nil {
 			lookups = append(lookups, plain[0])
 		}
+		if merchant, isLabel := s.WithoutLabel(); isLabel {
+			lookups = append(lookups, r.keys.ring.ListSubject(merchant))
+		}
 		for _, former := range r.keys.ring.ExactTokens(s) {
 			if slices.Contains(lookups, former) {
 				continue

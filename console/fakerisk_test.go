@@ -238,3 +238,7 @@ func (*fakeRiskData) PreviewAdvice(context.Context, *apiv1.Subject) (*apiv1.Prev
 func errorFromNode(code codes.Code, err error) error {
 	return &client.CallError{Status: status.Convert(wire.AddErrorDetails(rpcerror.WithCode(code, err)))}
 }
+
+func (*fakeRiskData) CurrentListings(_ context.Context, ids ...risk.ListingID) ([]risk.ListingID, error) {
+	return ids, nil
+}

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -331,4 +332,10 @@ func (f *features) openEscrows(merchantFinder *escrows.Network, ready func() err
 // countLeftBehind returns the exceptions and entries of own lists that would end with the old token key.
 func (f *features) countLeftBehind(oldest, newest risk.Epoch) uint64 {
 	return f.exceptions.CountWithoutNewestToken(oldest, newest) + f.ownLists.CountBefore(newest) - f.ownLists.CountBefore(oldest)
+}
+
+// oldestSubjectEpoch returns the oldest token key on which a watch or an open escrow depends, or 0.
+func (f *features) oldestSubjectEpoch() uint32 {
+	watched, escrowed := f.inbox.OldestWatchedEpoch(), f.escrows.OldestEpoch()
+	return min(cmp.Or(watched, escrowed), cmp.Or(escrowed, watched))
 }

@@ -30,6 +30,7 @@ func (n *Node) Status() *apiv1.NodeStatusResponse {
 		Ready: n.ready() == nil, Server: n.recovery.self.raftServerID(), LedgerFrom: n.store.LedgerFrom(),
 		TokenEpochs: epochs, Term: stats.Term, CertificateExpiresAtMs: n.creds.Expires().UnixMilli(),
 		ExceptionsLeftBehind: n.features.countLeftBehind(n.keys.Current().Epochs()), AppliesProtocol: risk.ProtocolVersion,
+		OldestSubjectEpoch: n.features.oldestSubjectEpoch(), HasOldMerchantPairs: n.features.links.WatchesOnlyOldKey(n.keys.Current().Epochs()),
 		ExceptionsAlone:  n.features.ownControls.Alarm() != nil,
 		TokenCommitments: commitments, ReporterMissing: n.cfg.Reporter == "", Departure: n.institution.departure(),
 		Alarms: textsOf(n.alarms()), Raft: n.cfg.Listen.Raft, Process: n.process.String(), Payments: n.paymentStatus(),

@@ -40,13 +40,19 @@ type AppealInstructions struct {
 //	holder 16 } | text exit.how | text exit.papers | text exit.whom |
 //	u16 exit.days | text note | text note_zh
 //
-// A body with a PlainToken has the version 9, and those 16 bytes follow the token.
+// A body with a PlainToken has the version 9, and those 16 bytes follow the token. One with FormerTokens has the
+// version 14; see formertokens.go.
 type ListingBody struct {
 	Token Token
 	Epoch Epoch
 	// PlainToken is the token of the subject's plain spelling, such as a name without accents. It is zero
 	// if that equals Token. A check finds the listing by either token.
 	PlainToken Token
+	// FormerTokens are the subject's tokens under absorbed institution codes and, encrypted, under earlier token keys.
+	// The store finds the listing by them too.
+	FormerTokens []Token
+	// SinceLeaf is set if the listing has only moved to a new token. It is the ledger index from which its content dates.
+	SinceLeaf uint64
 
 	Part       CaseRole // the subject's role, such as suspect or victim
 	Category   string
@@ -74,7 +80,7 @@ type ListingBody struct {
 // Encode returns the canonical encoding of the body. If a field is invalid or too long, it returns
 // an error.
 func (b *ListingBody) Encode() ([]byte, error) {
-	dst := appendBodyTokens(make([]byte, 0, 192), b.Token, b.PlainToken)
+	dst := b.appendTokens(make([]byte, 0, 192))
 	dst = putU32(dst, uint32(b.Epoch))
 	dst = append(dst, uint8(b.Part))
 	dst = putText(dst, b.Category)
@@ -123,7 +129,7 @@ func (b *ListingBody) isKnownValid() bool {
 			return false
 		}
 	}
-	return len(b.Evidence) == 0 && (b.PlainToken != b.Token || b.Token == Token{}) && b.validate() == nil
+	return len(b.Evidence) == 0 && b.hasValidFormerTokens() && (b.PlainToken != b.Token || b.Token == Token{}) && b.validate() == nil
 }
 
 // DecodeListingBody decodes and validates a body. It accepts only the canonical encoding.
@@ -136,11 +142,10 @@ func DecodeListingBody(data []byte) (*ListingBody, error) {
 }
 
 func (b *ListingBody) decode(data []byte) error {
-	if len(data) > MaxBodyBytes {
-		return refuse(Malformed, "body", "has %d bytes; at most %d are allowed", len(data), MaxBodyBytes)
-	}
 	r := readerOf("body", data)
-	b.Token, b.PlainToken = r.bodyTokens()
+	if size := len(data) - b.readTokens(r); size > MaxBodyBytes {
+		return refuse(Malformed, "body", "has %d bytes; at most %d are allowed", size, MaxBodyBytes)
+	}
 	b.Epoch, b.Part, b.Category = Epoch(r.u32()), CaseRole(r.u8()), r.text(MaxNameBytes)
 	b.Action, b.Phases, b.Purposes = Advice(r.u8()), r.u8(), Purpose(r.u8())
 	b.LegalBasis = r.text(MaxTextBytes)
@@ -188,12 +193,12 @@ func (b *ListingBody) validate() error {
 }
 
 // sameContent reports whether two reports are equal. Each is passed as its item and its encoded
-// body. The comparison ignores the expiry, the source date and the body's salt. It also ignores a plain token
-// that only the earlier report a has, because a program of an earlier release cannot repeat that.
+// body. The comparison ignores the expiry, the source date and the body's salt. It also ignores former tokens, and a plain
+// token that only the earlier report a has, because a program of an earlier release cannot repeat that.
 func sameContent(a *Item, bodyA []byte, b *Item, bodyB []byte) bool {
 	var bufA, bufB [maxItemBytes]byte
 	return string(a.appendContent(bufA[:0])) == string(b.appendContent(bufB[:0])) &&
-		(string(bodyA) == string(bodyB) || equalsWithoutPlainToken(bodyA, bodyB))
+		(string(bodyA) == string(bodyB) || repeatsBody(bodyA, bodyB))
 }
 
 // The bodies of a command's items are always encoded in the same way,
@@ -280,24 +285,31 @@ func (r *reader) bodyTokens() (token, plain Token) {
 // PlainToken returns the [ListingBody.PlainToken] of a listing's body without decoding the rest.
 func (b *Body) PlainToken() Token {
 	const start = 1 + len(Token{})
-	if len(b.Data) < start+len(Token{}) || b.Data[0] != plainBodyVersion {
+	if len(b.Data) < start+len(Token{}) || b.Data[0] != plainBodyVersion && b.Data[0] != formerBodyVersion {
 		return Token{}
 	}
 	return Token(b.Data[start:])
 }
 
-// equalsWithoutPlainToken reports whether body has a plain token, and other is the same body without it.
-func equalsWithoutPlainToken(body, other []byte) bool {
-	const tokenEnd, plainEnd = 1 + len(Token{}), 1 + 2*len(Token{})
-	return len(body) >= plainEnd && len(other) >= tokenEnd && body[0] == plainBodyVersion && other[0] == codecVersion &&
-		string(body[1:tokenEnd]) == string(other[1:tokenEnd]) && string(body[plainEnd:]) == string(other[tokenEnd:])
+// repeatsBody reports whether later equals body, apart from the tokens that sameContent ignores.
+func repeatsBody(body, later []byte) bool {
+	var a, b ListingBody
+	restA, restB := readerOf("body", body), readerOf("body", later)
+	a.readTokens(restA)
+	b.readTokens(restB)
+	return len(restA.rest) > 0 && string(restA.rest) == string(restB.rest) && a.Token == b.Token && (a.PlainToken == b.PlainToken || b.PlainToken == Token{})
 }
 
 // validatePlainToken refuses a new body with a plain token before protocol 9, just as a node of an earlier
-// release does. A range has no other spellings, so it cannot have such a token.
+// release does, and one with former tokens before protocol 14. A range has no other spellings, so it cannot have a
+// plain token.
 func (s *stateMachine) validatePlainToken(scope Scope, body Body) error {
 	switch {
-	case body.Erased() || len(body.Data) == 0 || body.Data[0] != plainBodyVersion:
+	case body.Erased() || len(body.Data) == 0:
+		return nil
+	case body.Data[0] == formerBodyVersion && s.net.Protocol < FirstProtocolWithFormerTokens:
+		return refuse(Malformed, "body", "has former tokens, which need protocol %d", FirstProtocolWithFormerTokens)
+	case body.Data[0] != plainBodyVersion && body.PlainToken() == Token{}:
 		return nil
 	case s.net.Protocol < FirstProtocolWithPlainTokens:
 		return refuse(Malformed, "body", "has a plain token, which needs protocol %d", FirstProtocolWithPlainTokens)

@@ -190,6 +190,7 @@ func (l *Listing) copyShared(source *Listing) {
 func (b *ListingBody) ForIdentifier(target *ListingBody) *ListingBody {
 	result := *b
 	result.Token, result.PlainToken, result.Epoch = target.Token, target.PlainToken, target.Epoch
+	result.FormerTokens, result.SinceLeaf = target.FormerTokens, target.SinceLeaf
 	switch {
 	case target.Category == CategoryName:
 		result.Category, result.Action = CategoryName, min(result.Action, StepUp)

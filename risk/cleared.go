@@ -97,9 +97,9 @@ func (l *Listing) remainingEvidence() evidenceFingerprint {
 	return evidenceFingerprint(l.Item.Commitment[16:remainsLength])
 }
 
-// clearedBody returns the body of a cleared listing, which contains only the token or the mark.
-func clearedBody(token Token, epoch Epoch) Body {
-	body := ListingBody{Token: token, Epoch: epoch, Part: CaseRoleSuspect, Action: Allow, Purposes: AllPurposes}
+// clearedBody returns the body of a cleared listing, which contains only the tokens or the mark.
+func clearedBody(token Token, epoch Epoch, former ...Token) Body {
+	body := ListingBody{Token: token, FormerTokens: former, Epoch: epoch, Part: CaseRoleSuspect, Action: Allow, Purposes: AllPurposes}
 	data, err := body.Encode()
 	if err != nil {
 		panic(err) // cannot happen, because no field exceeds a limit
@@ -118,11 +118,11 @@ func (l *Listing) MatchesBody(b *Body) bool {
 	if err != nil {
 		return false
 	}
-	mark := content.Token
+	mark, former := content.Token, []Token(nil)
 	if phase == phaseOnlyToken {
-		mark = computeMark(content.Token, l.Reporter, l.Item.Origin)
+		mark, former = computeMark(content.Token, l.Reporter, l.Item.Origin), content.FormerTokens
 	}
-	bare := clearedBody(content.Token, content.Epoch)
+	bare := clearedBody(content.Token, content.Epoch, former...)
 	return string(mark[:]) == string(l.Item.Commitment[:16]) && string(bare.Data) == string(b.Data) && b.Salt == [16]byte{}
 }
 
@@ -175,7 +175,7 @@ func (s *stateMachine) destroyText(l *Listing, raw []byte, position int) (remain
 	if content == nil {
 		return remains, s.replaceWithClearedBody(l, raw, commitment, nil, Token{})
 	}
-	bare := clearedBody(content.Token, content.Epoch)
+	bare := clearedBody(content.Token, content.Epoch, content.FormerTokens...)
 	return remains, s.replaceWithClearedBody(l, raw, commitment, &bare, content.Token)
 }
 

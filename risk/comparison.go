@@ -70,7 +70,7 @@ func DecodeComparison(data []byte) (*Comparison, error) {
 	n := r.count(MaxItems, minItemBytes+4)
 	c.Items, c.Bodies = make([]Item, n), make([]Body, n)
 	for i := range n {
-		c.Items[i], c.Bodies[i].Data = readItem(r), r.bytesWithU32Length(MaxBodyBytes)
+		c.Items[i], c.Bodies[i].Data = readItem(r), r.bytesWithU32Length(MaxBodyBytes+maxFormerBytes)
 	}
 	if err := r.done(); err != nil {
 		return nil, err

@@ -33,7 +33,12 @@ type InstitutionCodeEntry struct {
 type InstitutionName struct {
 	Name      string
 	RetiredAt int64 // zero while it is in use
+	// IsAbsorbed marks the former main code of an institution that has merged or changed its code.
+	IsAbsorbed bool
 }
+
+// absorbedBit is set in the encoded RetiredAt of an absorbed name. Before protocol 14, it makes that time invalid.
+const absorbedBit = 1 << 62
 
 // KindSet is a bit set of identifier kinds, indexed by Kind.
 type KindSet uint32
@@ -72,6 +77,9 @@ func (c *InstitutionCodes) appendTo(dst []byte) []byte {
 	for _, entry := range c.List {
 		dst = append(putU32(dst, uint32(entry.Kinds)), uint8(len(entry.Names)))
 		for _, name := range entry.Names {
+			if name.IsAbsorbed {
+				name.RetiredAt |= absorbedBit
+			}
 			dst = putI64(putText(dst, name.Name), name.RetiredAt)
 		}
 	}
@@ -91,7 +99,8 @@ func (c *InstitutionCodes) read(r *reader) {
 		}
 		entry.Names = make([]InstitutionName, n)
 		for j := range entry.Names {
-			entry.Names[j] = InstitutionName{Name: r.text(MaxInstitutionNameBytes), RetiredAt: r.i64()}
+			name, retiredAt := r.text(MaxInstitutionNameBytes), r.i64()
+			entry.Names[j] = InstitutionName{name, retiredAt &^ absorbedBit, retiredAt&absorbedBit != 0}
 		}
 	}
 }
@@ -114,7 +123,9 @@ func (c *InstitutionCodes) Find(kinds KindSet, name string) int {
 }
 
 // Check returns an error if the directory is not valid.
-func (c *InstitutionCodes) Check() error {
+func (c *InstitutionCodes) Check() error { return c.check(ProtocolVersion) }
+
+func (c *InstitutionCodes) check(protocol uint32) error {
 	if size := len(c.appendTo(nil)); size > MaxInstitutionCodesBytes {
 		return refuse(TooMany, "codes", "the directory would have %d bytes; at most %d are allowed, so remove unused codes", size, MaxInstitutionCodesBytes)
 	}
@@ -125,7 +136,7 @@ func (c *InstitutionCodes) Check() error {
 			return refuse(BadField, "kinds", "institution %s must have one or more of the kinds merchant, terminal, store and account, and no others", entry.Code())
 		}
 		for _, name := range entry.Names {
-			if err := name.validate(); err != nil {
+			if err := name.validate(protocol); err != nil {
 				return err
 			}
 			for _, other := range owners[name.Name] {
@@ -142,20 +153,20 @@ func (c *InstitutionCodes) Check() error {
 	return nil
 }
 
-func (n *InstitutionName) validate() error {
+func (n *InstitutionName) validate(protocol uint32) error {
 	switch {
 	case n.Name == "" || n.Name != strings.Trim(n.Name, " "):
 		return refuse(BadField, "name", "%q is empty, or has leading or trailing spaces; specify a code or a name", n.Name)
 	case strings.ContainsFunc(n.Name, func(r rune) bool { return r == '/' || unicode.IsControl(r) }):
 		return refuse(BadField, "name", "%q has a slash or a control character; use only the part of the identifier before the slash", n.Name)
-	case n.RetiredAt < 0 || n.RetiredAt > MaxTimeMillis:
+	case n.RetiredAt < 0 || n.RetiredAt > MaxTimeMillis || n.IsAbsorbed && protocol < FirstProtocolWithFormerTokens:
 		return refuse(BadField, "name", "%q has an invalid retirement time; use milliseconds since 1970", n.Name)
 	}
 	return nil
 }
 
 // applyChange returns a copy of the directory with the change applied.
-func (c *InstitutionCodes) applyChange(change *InstitutionCodes) (*InstitutionCodes, error) {
+func (c *InstitutionCodes) applyChange(change *InstitutionCodes, protocol uint32) (*InstitutionCodes, error) {
 	next := &InstitutionCodes{Version: change.Version, Closed: change.Closed, List: slices.Clone(c.List)}
 	for _, entry := range change.List {
 		index, found := slices.BinarySearchFunc(next.List, entry.Code(), func(i InstitutionCodeEntry, code string) int { return strings.Compare(i.Code(), code) })
@@ -170,7 +181,7 @@ func (c *InstitutionCodes) applyChange(change *InstitutionCodes) (*InstitutionCo
 			return nil, refuse(NotFound, "code", "no institution has the code %q; run risknet institution code list to see all codes", entry.Code())
 		}
 	}
-	return next, next.Check()
+	return next, next.check(protocol)
 }
 
 // LoadInstitutionCodes reads the directory.
@@ -201,7 +212,7 @@ func (p *SetInstitutionCodes) apply(s *stateMachine) error {
 	case len(p.Change.List) == 0 && p.Change.Closed == previous.Closed:
 		return refuse(NothingToDo, "codes", "the directory already has these codes")
 	}
-	next, err := previous.applyChange(&p.Change)
+	next, err := previous.applyChange(&p.Change, s.net.Protocol)
 	if err == nil {
 		err = s.validateRemovedCodes(next, &p.Change)
 	}

@@ -193,5 +193,5 @@ const (
 //	11  duties and caps, rulings that hold until there is new evidence, witnesses
 //	12  advice that the caller can act on, and listings for onboarding that do not fade
 //	13  declared counters in the hub's rules, undoing extensions, rules that stay off in a new set
-//	14  declared counters of declines, chargebacks, frauds and refunds in the hub's rules
+//	14  declared counters of declines, chargebacks, frauds and refunds in the hub's rules; former tokens, absorbed codes
 const ProtocolVersion uint32 = 14

@@ -13,7 +13,7 @@ func TestRefusalIsOneSentenceInEachLanguage(t *testing.T) {
 		{KindUndo.refuseRole(),
 			"not_permitted: author: only the hub and members may undo changes to listings; use a profile with the required role",
 			"author：只有清算机构和成员机构可以撤回名单变更；请改用具有相应角色的配置文件"},
-		{(&InstitutionName{Name: "a/b"}).validate(),
+		{(&InstitutionName{Name: "a/b"}).validate(ProtocolVersion),
 			`bad_field: name: "a/b" has a slash or a control character; use only the part of the identifier before the slash`,
 			`name："a/b" 含有斜杠或控制字符；请只填写标识中斜杠之前的部分`},
 		{refuse(BadField, "may_stop", "must be above 0%% and at most 100%% of all payments"),

@@ -22,7 +22,7 @@ func (p *Program) Replacements(former *Program) (list []Replacement) {
 	for _, r := range p.rules {
 		for _, old := range former.rules {
 			if r.isEnforced() && old.isEnforced() {
-				list = append(list, r.replacements(old)...)
+				list = append(list, r.replacements(old, p, former)...)
 			}
 		}
 	}
@@ -31,10 +31,13 @@ func (p *Program) Replacements(former *Program) (list []Replacement) {
 
 func (r *compiledRule) isEnforced() bool { return r.Mode == On && r.Advice > risk.Observe }
 
-func (r *compiledRule) replacements(former *compiledRule) (list []Replacement) {
+func (r *compiledRule) replacements(former *compiledRule, set, formerSet *Program) (list []Replacement) {
 	for _, c := range r.counters {
 		for _, old := range former.counters {
-			if (r.ID == former.ID || c.Name == old.Name) && !hasCounter(r.counters, old.ID) && !hasCounter(former.counters, c.ID) {
+			// A set that drops one limit and adds another on the same payments has probably renamed it.
+			isRenamed := !c.IsBuiltIn && c.Only == old.Only && c.By.String() == old.By.String() && c.With.String() == old.With.String() &&
+				!hasCounter(set.neededFacts.Counters, old.ID) && !hasCounter(formerSet.neededFacts.Counters, c.ID)
+			if isRenamed || (r.ID == former.ID || c.Name == old.Name) && !hasCounter(r.counters, old.ID) && !hasCounter(former.counters, c.ID) {
 				list = append(list, Replacement{r.ID, old, c})
 			}
 		}

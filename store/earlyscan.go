@@ -32,12 +32,12 @@ func newEarlyScan(state *meta) *earlyScan {
 
 // addLink records a link.
 func (e *earlyScan) addLink(key, value []byte) {
-	target, plain, err := parseLinkValue(value)
+	target, others, err := parseLinkValue(value)
 	if err != nil {
 		e.hasMalformedLink = true // the scan of the whole state will report it
 		return
 	}
-	e.scan.addLink(key, &link{to: target, plain: plain, version: e.state.version()})
+	e.scan.addLink(key, &link{to: target, others: others, version: e.state.version()})
 }
 
 // endLinks must be called after the last link, and before fork.

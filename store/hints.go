@@ -62,11 +62,8 @@ func (r *Reader) SoleStanding(version uint64, kind risk.Kind, token risk.Token, 
 		if err != nil {
 			return err
 		}
-		key := detail.Key()
-		if key.Token != token {
-			key = plainLinkKey(key, id, detail.Body.PlainToken)
-		}
-		if key.Kind != kind || key.Token != token {
+		key, ok := linkKeyUnder(detail, token)
+		if !ok || key.Kind != kind {
 			return errOtherToken
 		}
 		var buffer [risk.ListingKeyBytes + risk.ItemIDBytes]byte
@@ -133,10 +130,12 @@ func (r *Reader) ListingHints(ctx context.Context, version uint64, yield func(ri
 				return nil // checks read such a listing themselves, and report any damage
 			}
 			kind, hint := detail.Listing.Item.Kind, listinghint.ForListing(detail, clock.Time)
-			if err := yield(kind, detail.Body.Token, hint); err != nil || detail.Body.PlainToken == (risk.Token{}) {
-				return err
+			for _, token := range detail.Body.OtherTokens() {
+				if err := yield(kind, token, hint); err != nil {
+					return err
+				}
 			}
-			return yield(kind, detail.Body.PlainToken, hint)
+			return yield(kind, detail.Body.Token, hint)
 		})
 	})
 }

@@ -20,11 +20,11 @@ import (
 type link struct {
 	key        risk.ListingKey
 	to         risk.ListingID
-	plain      risk.Token // the listing's plain token, or zero
-	version    uint64     // badger version before this transaction; 0 if the link did not exist
-	exists     bool       // the link exists
-	isModified bool       // this transaction has written or removed it
-	previous   *link      // the link of the same token that was modified before
+	others     []risk.Token // the listing's other tokens
+	version    uint64       // badger version before this transaction; 0 if the link did not exist
+	exists     bool         // the link exists
+	isModified bool         // this transaction has written or removed it
+	previous   *link        // the link of the same token that was modified before
 }
 
 // linkHashSeed is the seed of linkSum. It is different in each process, so these sums are never stored.
@@ -51,7 +51,7 @@ func findLink(txn *badger.Txn, k risk.ListingKey) (link, error) {
 func readLink(item *badger.Item) (link, error) {
 	l := link{version: item.Version(), exists: true}
 	err := item.Value(func(raw []byte) (err error) {
-		l.to, l.plain, err = parseLinkValue(raw)
+		l.to, l.others, err = parseLinkValue(raw)
 		return err
 	})
 	return l, err
@@ -193,20 +193,20 @@ func (c *stateTxn) Link(k risk.ListingKey, id risk.ListingID) error {
 	if err != nil {
 		return err
 	}
-	plain, err := c.plainTokenOf(id)
+	others, err := c.otherTokensOf(id)
 	if err != nil {
 		return err
 	}
-	return c.setLinks(l, id, plain)
+	return c.setLinks(l, id, others)
 }
 
-func (c *stateTxn) setLink(l *link, id risk.ListingID, plain risk.Token) error {
+func (c *stateTxn) setLink(l *link, id risk.ListingID, others []risk.Token) error {
 	if !l.exists {
 		c.meta.links++
 	}
-	l.to, l.plain, l.exists = id, plain, true
+	l.to, l.others, l.exists = id, others, true
 	c.markModified(l)
-	return c.set(appendLinkKey(c.slab.allocate(linkKeyBytes), &l.key), appendLinkValue(c.slab.allocate(risk.ItemIDBytes), id, plain))
+	return c.set(appendLinkKey(c.slab.allocate(linkKeyBytes), &l.key), appendLinkValue(c.slab.allocate(risk.ItemIDBytes), id, others))
 }
 
 // Unlink removes the link to a listing, unless it already points to another listing.
@@ -215,7 +215,7 @@ func (c *stateTxn) Unlink(k risk.ListingKey, id risk.ListingID) error {
 	if err != nil || !l.exists || l.to != id {
 		return err
 	}
-	if err := c.deletePlainLink(l); err != nil {
+	if err := c.deletePlainLinks(l); err != nil {
 		return err
 	}
 	return c.deleteLink(l)
@@ -233,7 +233,7 @@ func (c *stateTxn) deleteLink(l *link) error {
 func (c *stateTxn) relink(ch *risk.Change) error {
 	id := risk.ParseListingRecordKey(ch.Key)
 	if c.recent.id == id && risk.ReadRevision(ch.New) == id && c.recent.isCurrentAt(c.meta.latestTimestamp) {
-		return c.rewriteLinkIfTarget(c.recent.key, id, risk.Token{}) // isCurrentAt is false if there is a plain token
+		return c.rewriteLinkIfTarget(c.recent.key, id, nil) // isCurrentAt is false if there are other tokens
 	}
 	listing, err := risk.ReadListing(id, ch.New)
 	if err != nil {
@@ -247,16 +247,16 @@ func (c *stateTxn) relink(ch *risk.Change) error {
 	if err != nil {
 		return err
 	}
-	return c.rewriteLinkIfTarget((&risk.ListingDetail{Listing: *listing, Body: *content}).Key(), id, content.PlainToken)
+	return c.rewriteLinkIfTarget((&risk.ListingDetail{Listing: *listing, Body: *content}).Key(), id, content.OtherTokens())
 }
 
 // rewriteLinkIfTarget rewrites a link if it points to the given listing.
-func (c *stateTxn) rewriteLinkIfTarget(k risk.ListingKey, id risk.ListingID, plain risk.Token) error {
+func (c *stateTxn) rewriteLinkIfTarget(k risk.ListingKey, id risk.ListingID, others []risk.Token) error {
 	l, err := c.link(k)
 	if err != nil || !l.exists || l.to != id {
 		return err
 	}
-	return c.setLinks(l, id, plain)
+	return c.setLinks(l, id, others)
 }
 
 // changedTokens returns the tokens of the links that this transaction has changed.
@@ -307,11 +307,11 @@ func addSource(txn *badger.Txn, detail *risk.ListingDetail) error {
 	return err
 }
 
-// A linked listing whose body has a risk.ListingBody.PlainToken has a second link, its plain link. That
-// link is among the links of the plain token, so a reader of one token's listings, and the filter, need
+// A linked listing whose body has risk.ListingBody.OtherTokens has a further link for each, a plain link. That
+// link is among the links of the other token, so a reader of one token's listings, and the filter, need
 // not know the difference. A reader that visits every listing once must skip plain links.
 //
-// The value of the listing's first link ends with the plain token. So the plain link can be removed even
+// The value of the listing's first link ends with the other tokens. So the plain links can be removed even
 // if the body has been replaced or destroyed.
 
 // plainLinkFlag is set in the list of a plain link's key.
@@ -326,74 +326,84 @@ func plainLinkKey(k risk.ListingKey, id risk.ListingID, plain risk.Token) risk.L
 	return k
 }
 
-// appendLinkValue appends the value of a link: the listing's id, and its plain token if it has one.
-func appendLinkValue(dst []byte, id risk.ListingID, plain risk.Token) []byte {
-	if dst = id.AppendTo(dst); plain != (risk.Token{}) {
-		dst = append(dst, plain[:]...)
+// appendLinkValue appends the value of a link: the listing's id, and its other tokens.
+func appendLinkValue(dst []byte, id risk.ListingID, others []risk.Token) []byte {
+	dst = id.AppendTo(dst)
+	for i := range others {
+		dst = append(dst, others[i][:]...)
 	}
 	return dst
 }
 
-const maxLinkValueBytes = risk.ItemIDBytes + len(risk.Token{})
-
-func parseLinkValue(raw []byte) (id risk.ListingID, plain risk.Token, err error) {
-	if len(raw) == maxLinkValueBytes {
-		plain = risk.Token(raw[risk.ItemIDBytes:])
+func parseLinkValue(raw []byte) (id risk.ListingID, others []risk.Token, err error) {
+	rest := raw[min(len(raw), risk.ItemIDBytes):]
+	for ; len(rest) >= len(risk.Token{}) && risk.Token(rest) != (risk.Token{}); rest = rest[len(risk.Token{}):] {
+		others = append(others, risk.Token(rest))
 	}
-	if len(raw) != risk.ItemIDBytes && plain == (risk.Token{}) {
-		return id, plain, fmt.Errorf("%w: a link has an invalid value of %d bytes", ErrDamaged, len(raw))
+	if len(raw) < risk.ItemIDBytes || len(rest) > 0 {
+		return id, nil, fmt.Errorf("%w: a link has an invalid value of %d bytes", ErrDamaged, len(raw))
 	}
-	return risk.ReadItemID(raw), plain, nil
+	return risk.ReadItemID(raw), others, nil
 }
 
-// plainTokenOf returns the plain token in the current body of a listing.
-func (c *stateTxn) plainTokenOf(id risk.ListingID) (risk.Token, error) {
+// otherTokensOf returns the other tokens in the current body of a listing.
+func (c *stateTxn) otherTokensOf(id risk.ListingID) ([]risk.Token, error) {
 	if err := c.flushPendingListing(); err != nil {
-		return risk.Token{}, err
+		return nil, err
 	}
 	raw := c.recent.raw
 	if raw == nil || c.recent.id != id {
 		var err error
 		if raw, _, err = c.read(risk.ListingRecordKey(id)); err != nil || raw == nil {
-			return risk.Token{}, err
+			return nil, err
 		}
 	}
 	record, _, err := splitListing(raw)
 	if err != nil {
-		return risk.Token{}, err
+		return nil, err
 	}
 	body, err := c.body(risk.ReadRevision(record))
-	return body.PlainToken(), err
+	return body.OtherTokens(), err
 }
 
-// setLinks points the link l to a listing, and writes the plain link that goes with it.
-func (c *stateTxn) setLinks(l *link, id risk.ListingID, plain risk.Token) error {
-	if l.to != id || l.plain != plain {
-		if err := c.deletePlainLink(l); err != nil {
+// setLinks points the link l to a listing, and writes the plain links that go with it.
+func (c *stateTxn) setLinks(l *link, id risk.ListingID, others []risk.Token) error {
+	if l.to != id || !slices.Equal(l.others, others) {
+		if err := c.deletePlainLinks(l); err != nil {
 			return err
 		}
 	}
-	if err := c.setLink(l, id, plain); err != nil || plain == (risk.Token{}) {
-		return err
+	err := c.setLink(l, id, others)
+	for i := 0; err == nil && i < len(others); i++ {
+		var plainLink *link
+		if plainLink, err = c.link(plainLinkKey(l.key, id, others[i])); err == nil {
+			err = c.setLink(plainLink, id, nil)
+		}
 	}
-	plainLink, err := c.link(plainLinkKey(l.key, id, plain))
-	if err != nil {
-		return err
-	}
-	return c.setLink(plainLink, id, risk.Token{})
+	return err
 }
 
-// deletePlainLink deletes the plain link that goes with l, if there is one.
-func (c *stateTxn) deletePlainLink(l *link) error {
-	if !l.exists || l.plain == (risk.Token{}) {
-		return nil
+// deletePlainLinks deletes the plain links that go with l.
+func (c *stateTxn) deletePlainLinks(l *link) error {
+	for i := 0; l.exists && i < len(l.others); i++ {
+		plainLink, err := c.link(plainLinkKey(l.key, l.to, l.others[i]))
+		if err != nil {
+			return err
+		}
+		if !plainLink.exists {
+			return damageErrorf("a plain link of listing %s is missing", l.to)
+		}
+		if err := c.deleteLink(plainLink); err != nil {
+			return err
+		}
 	}
-	plainLink, err := c.link(plainLinkKey(l.key, l.to, l.plain))
-	if err != nil {
-		return err
+	return nil
+}
+
+// linkKeyUnder returns the key of a listing's link among those of a token. ok is false if the listing lacks that token.
+func linkKeyUnder(detail *risk.ListingDetail, token risk.Token) (key risk.ListingKey, ok bool) {
+	if key = detail.Key(); key.Token == token {
+		return key, true
 	}
-	if !plainLink.exists {
-		return damageErrorf("the plain link of listing %s is missing", l.to)
-	}
-	return c.deleteLink(plainLink)
+	return plainLinkKey(key, detail.Listing.ID, token), token == detail.Body.PlainToken || slices.Contains(detail.Body.FormerTokens, token)
 }

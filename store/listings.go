@@ -84,7 +84,7 @@ func unpackListingID(packedID uint64) risk.ListingID {
 }
 
 func (s *listingScan) add(m *lthash.Multiset, key []byte, l *link) {
-	s.element = binary.BigEndian.AppendUint64(appendLinkValue(append(s.element[:0], key...), l.to, l.plain), l.version)
+	s.element = binary.BigEndian.AppendUint64(appendLinkValue(append(s.element[:0], key...), l.to, l.others), l.version)
 	m.Add(s.keyedHasher, s.element)
 }
 
@@ -98,9 +98,9 @@ func (s *listingScan) addLink(key []byte, l *link) {
 
 // expectLinks records the links that a linked listing must have.
 func (s *listingScan) expectLinks(detail *risk.ListingDetail, version uint64) {
-	key, id, plain := detail.Key(), detail.Listing.ID, detail.Body.PlainToken
-	s.add(&s.expectedLinks, linkKey(key), &link{to: id, plain: plain, version: version})
-	if plain != (risk.Token{}) {
+	key, id, others := detail.Key(), detail.Listing.ID, detail.Body.OtherTokens()
+	s.add(&s.expectedLinks, linkKey(key), &link{to: id, others: others, version: version})
+	for _, plain := range others {
 		s.add(&s.expectedLinks, linkKey(plainLinkKey(key, id, plain)), &link{to: id, version: version})
 	}
 }
@@ -210,7 +210,7 @@ func verifyLinks(txn *badger.Txn) error {
 		if err != nil {
 			return err
 		}
-		if detail.Key() != key && plainLinkKey(detail.Key(), detail.Listing.ID, detail.Body.PlainToken) != key {
+		if expected, ok := linkKeyUnder(detail, key.Token); !ok || expected != key {
 			return fmt.Errorf("a link points to listing %s, which has a different key", detail.Listing.ID)
 		}
 		return nil

@@ -881,9 +881,11 @@ type SealingKeysResponse struct {
 	Reporters []string `protobuf:"bytes,2,rep,name=reporters,proto3" json:"reporters,omitempty"`
 	// Why a complaint about each of them would be refused now, such as already_exists. Empty for one
 	// that can be complained about.
-	Refusals      []string `protobuf:"bytes,3,rep,name=refusals,proto3" json:"refusals,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Refusals []string `protobuf:"bytes,3,rep,name=refusals,proto3" json:"refusals,omitempty"`
+	// For each of them, the listing to which a new token key has moved it, or else its own id.
+	CurrentListings []string `protobuf:"bytes,4,rep,name=current_listings,json=currentListings,proto3" json:"current_listings,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *SealingKeysResponse) Reset() {
@@ -933,6 +935,13 @@ func (x *SealingKeysResponse) GetReporters() []string {
 func (x *SealingKeysResponse) GetRefusals() []string {
 	if x != nil {
 		return x.Refusals
+	}
+	return nil
+}
+
+func (x *SealingKeysResponse) GetCurrentListings() []string {
+	if x != nil {
+		return x.CurrentListings
 	}
 	return nil
 }
@@ -1076,11 +1085,12 @@ const file_risknet_v1_complaints_proto_rawDesc = "" +
 	"\x05at_ms\x18\x02 \x01(\x03R\x04atMs\x12\x14\n" +
 	"\x05words\x18\x03 \x01(\fR\x05words\"0\n" +
 	"\x12SealingKeysRequest\x12\x1a\n" +
-	"\blistings\x18\x01 \x03(\tR\blistings\"{\n" +
+	"\blistings\x18\x01 \x03(\tR\blistings\"\xa6\x01\n" +
 	"\x13SealingKeysResponse\x12*\n" +
 	"\x04keys\x18\x01 \x03(\v2\x16.risknet.v1.SealingKeyR\x04keys\x12\x1c\n" +
 	"\treporters\x18\x02 \x03(\tR\treporters\x12\x1a\n" +
-	"\brefusals\x18\x03 \x03(\tR\brefusals\"y\n" +
+	"\brefusals\x18\x03 \x03(\tR\brefusals\x12)\n" +
+	"\x10current_listings\x18\x04 \x03(\tR\x0fcurrentListings\"y\n" +
 	"\n" +
 	"SealingKey\x12\x1a\n" +
 	"\breporter\x18\x01 \x01(\tR\breporter\x12\x1c\n" +

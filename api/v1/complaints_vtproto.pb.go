@@ -789,6 +789,15 @@ func (m *SealingKeysResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if len(m.CurrentListings) > 0 {
+		for iNdEx := len(m.CurrentListings) - 1; iNdEx >= 0; iNdEx-- {
+			i -= len(m.CurrentListings[iNdEx])
+			copy(dAtA[i:], m.CurrentListings[iNdEx])
+			i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.CurrentListings[iNdEx])))
+			i--
+			dAtA[i] = 0x22
+		}
+	}
 	if len(m.Refusals) > 0 {
 		for iNdEx := len(m.Refusals) - 1; iNdEx >= 0; iNdEx-- {
 			i -= len(m.Refusals[iNdEx])
@@ -1213,6 +1222,12 @@ func (m *SealingKeysResponse) SizeVT() (n int) {
 	}
 	if len(m.Refusals) > 0 {
 		for _, s := range m.Refusals {
+			l = len(s)
+			n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+		}
+	}
+	if len(m.CurrentListings) > 0 {
+		for _, s := range m.CurrentListings {
 			l = len(s)
 			n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 		}
@@ -3451,6 +3466,38 @@ func (m *SealingKeysResponse) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
 				return io.ErrUnexpectedEOF
 			}
 			m.Refusals = append(m.Refusals, string(dAtA[iNdEx:postIndex]))
+			iNdEx = postIndex
+		case 4:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field CurrentListings", wireType)
+			}
+			var stringLen uint64
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				stringLen |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			intStringLen := int(stringLen)
+			if intStringLen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + intStringLen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			m.CurrentListings = append(m.CurrentListings, string(dAtA[iNdEx:postIndex]))
 			iNdEx = postIndex
 		default:
 			iNdEx = preIndex

@@ -72,3 +72,13 @@ func (x *Decision) CounterValue(name string) int64 {
 	}
 	return x.CounterValues()[name]
 }
+
+// CounterName returns the name under which a decision has a declared counter, or "". Equal counters share one reading.
+func (x *Decision) CounterName(id uint64, name string) (stored string) {
+	for _, c := range x.Counters {
+		if c.Name == name || c.Id == id && stored == "" {
+			stored = c.Name
+		}
+	}
+	return stored
+}

@@ -1130,7 +1130,11 @@ type Listing struct {
 	PlainToken []byte `protobuf:"bytes,91,opt,name=plain_token,json=plainToken,proto3" json:"plain_token,omitempty"`
 	// From protocol 11 on. Listings sets it if the subject has witnesses. A search for contestable
 	// listings sets it on the subject's first listing in each page.
-	Sides         *Sides `protobuf:"bytes,92,opt,name=sides,proto3" json:"sides,omitempty"`
+	Sides *Sides `protobuf:"bytes,92,opt,name=sides,proto3" json:"sides,omitempty"`
+	// The subject's tokens under absorbed institution codes and, encrypted, under earlier token keys.
+	FormerTokens [][]byte `protobuf:"bytes,93,rep,name=former_tokens,json=formerTokens,proto3" json:"former_tokens,omitempty"`
+	// The ledger index from which the content dates. A move to a new token does not change it.
+	ContentLeaf   uint64 `protobuf:"varint,94,opt,name=content_leaf,json=contentLeaf,proto3" json:"content_leaf,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1492,6 +1496,20 @@ func (x *Listing) GetSides() *Sides {
 		return x.Sides
 	}
 	return nil
+}
+
+func (x *Listing) GetFormerTokens() [][]byte {
+	if x != nil {
+		return x.FormerTokens
+	}
+	return nil
+}
+
+func (x *Listing) GetContentLeaf() uint64 {
+	if x != nil {
+		return x.ContentLeaf
+	}
+	return 0
 }
 
 // The institutions that accuse a payee, and those that testify for it.
@@ -4043,7 +4061,9 @@ type InstitutionName struct {
 	// As it stands in the normal form of an identifier.
 	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	// Zero while it is in use. With the first name the institution is retired.
-	RetiredAtMs   int64 `protobuf:"varint,2,opt,name=retired_at_ms,json=retiredAtMs,proto3" json:"retired_at_ms,omitempty"`
+	RetiredAtMs int64 `protobuf:"varint,2,opt,name=retired_at_ms,json=retiredAtMs,proto3" json:"retired_at_ms,omitempty"`
+	// It was the main code of an institution that has merged or changed its code.
+	Absorbed      bool `protobuf:"varint,3,opt,name=absorbed,proto3" json:"absorbed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4090,6 +4110,13 @@ func (x *InstitutionName) GetRetiredAtMs() int64 {
 		return x.RetiredAtMs
 	}
 	return 0
+}
+
+func (x *InstitutionName) GetAbsorbed() bool {
+	if x != nil {
+		return x.Absorbed
+	}
+	return false
 }
 
 type ProtectionsRequest struct {
@@ -4985,8 +5012,12 @@ type NodeStatusResponse struct {
 	Payments *PaymentStatus `protobuf:"bytes,74,opt,name=payments,proto3" json:"payments,omitempty"`
 	// Only for the node's own institution: one for each of its other nodes.
 	HistoryCopies []*HistoryCopy `protobuf:"bytes,75,rep,name=history_copies,json=historyCopies,proto3" json:"history_copies,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	// The oldest token key on which a watch or an open escrow depends; 0 without any.
+	OldestSubjectEpoch uint32 `protobuf:"varint,76,opt,name=oldest_subject_epoch,json=oldestSubjectEpoch,proto3" json:"oldest_subject_epoch,omitempty"`
+	// During a key rotation: merchants are watched with their credit codes, and only under the old key.
+	HasOldMerchantPairs bool `protobuf:"varint,77,opt,name=has_old_merchant_pairs,json=hasOldMerchantPairs,proto3" json:"has_old_merchant_pairs,omitempty"`
+	unknownFields       protoimpl.UnknownFields
+	sizeCache           protoimpl.SizeCache
 }
 
 func (x *NodeStatusResponse) Reset() {
@@ -5262,6 +5293,20 @@ func (x *NodeStatusResponse) GetHistoryCopies() []*HistoryCopy {
 		return x.HistoryCopies
 	}
 	return nil
+}
+
+func (x *NodeStatusResponse) GetOldestSubjectEpoch() uint32 {
+	if x != nil {
+		return x.OldestSubjectEpoch
+	}
+	return 0
+}
+
+func (x *NodeStatusResponse) GetHasOldMerchantPairs() bool {
+	if x != nil {
+		return x.HasOldMerchantPairs
+	}
+	return false
 }
 
 // HistoryCopy says how far a node has copied the decisions, outcomes and findings of another.
@@ -5647,8 +5692,12 @@ type StatusRow struct {
 	Counters      *CounterMemory `protobuf:"bytes,73,opt,name=counters,proto3" json:"counters,omitempty"`
 	Payments      *PaymentStatus `protobuf:"bytes,74,opt,name=payments,proto3" json:"payments,omitempty"`
 	HistoryCopies []*HistoryCopy `protobuf:"bytes,75,rep,name=history_copies,json=historyCopies,proto3" json:"history_copies,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	// The oldest token key on which a watch or an open escrow depends; 0 without any.
+	OldestSubjectEpoch uint32 `protobuf:"varint,76,opt,name=oldest_subject_epoch,json=oldestSubjectEpoch,proto3" json:"oldest_subject_epoch,omitempty"`
+	// During a key rotation: merchants are watched with their credit codes, and only under the old key.
+	HasOldMerchantPairs bool `protobuf:"varint,77,opt,name=has_old_merchant_pairs,json=hasOldMerchantPairs,proto3" json:"has_old_merchant_pairs,omitempty"`
+	unknownFields       protoimpl.UnknownFields
+	sizeCache           protoimpl.SizeCache
 }
 
 func (x *StatusRow) Reset() {
@@ -5854,6 +5903,20 @@ func (x *StatusRow) GetHistoryCopies() []*HistoryCopy {
 		return x.HistoryCopies
 	}
 	return nil
+}
+
+func (x *StatusRow) GetOldestSubjectEpoch() uint32 {
+	if x != nil {
+		return x.OldestSubjectEpoch
+	}
+	return 0
+}
+
+func (x *StatusRow) GetHasOldMerchantPairs() bool {
+	if x != nil {
+		return x.HasOldMerchantPairs
+	}
+	return false
 }
 
 type ReadIndexRequest struct {
@@ -7235,7 +7298,7 @@ const file_risknet_v1_network_proto_rawDesc = "" +
 	"\x05token\x18\x02 \x01(\fR\x05token\"i\n" +
 	"\x10ListingsResponse\x12/\n" +
 	"\blistings\x18\x01 \x03(\v2\x13.risknet.v1.ListingR\blistings\x12$\n" +
-	"\x04head\x18\x02 \x01(\v2\x10.risknet.v1.HeadR\x04head\"\x9a\v\n" +
+	"\x04head\x18\x02 \x01(\v2\x10.risknet.v1.HeadR\x04head\"\xe2\v\n" +
 	"\aListing\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12'\n" +
@@ -7287,7 +7350,9 @@ const file_risknet_v1_network_proto_rawDesc = "" +
 	"\bfindings\x18Z \x03(\v2\x13.risknet.v1.FindingR\bfindings\x12\x1f\n" +
 	"\vplain_token\x18[ \x01(\fR\n" +
 	"plainToken\x12'\n" +
-	"\x05sides\x18\\ \x01(\v2\x11.risknet.v1.SidesR\x05sides\"[\n" +
+	"\x05sides\x18\\ \x01(\v2\x11.risknet.v1.SidesR\x05sides\x12#\n" +
+	"\rformer_tokens\x18] \x03(\fR\fformerTokens\x12!\n" +
+	"\fcontent_leaf\x18^ \x01(\x04R\vcontentLeaf\"[\n" +
 	"\x05Sides\x12\x1a\n" +
 	"\baccusers\x18\x01 \x03(\tR\baccusers\x126\n" +
 	"\twitnesses\x18\x02 \x03(\v2\x18.risknet.v1.PayeeWitnessR\twitnesses\"E\n" +
@@ -7477,10 +7542,11 @@ const file_risknet_v1_network_proto_rawDesc = "" +
 	"\finstitutions\x18\x03 \x03(\v2\x1b.risknet.v1.InstitutionCodeR\finstitutions\"Z\n" +
 	"\x0fInstitutionCode\x12\x14\n" +
 	"\x05kinds\x18\x01 \x03(\tR\x05kinds\x121\n" +
-	"\x05names\x18\x02 \x03(\v2\x1b.risknet.v1.InstitutionNameR\x05names\"I\n" +
+	"\x05names\x18\x02 \x03(\v2\x1b.risknet.v1.InstitutionNameR\x05names\"e\n" +
 	"\x0fInstitutionName\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\"\n" +
-	"\rretired_at_ms\x18\x02 \x01(\x03R\vretiredAtMs\"\x14\n" +
+	"\rretired_at_ms\x18\x02 \x01(\x03R\vretiredAtMs\x12\x1a\n" +
+	"\babsorbed\x18\x03 \x01(\bR\babsorbed\"\x14\n" +
 	"\x12ProtectionsRequest\"u\n" +
 	"\x13ProtectionsResponse\x12$\n" +
 	"\x04head\x18\x01 \x01(\v2\x10.risknet.v1.HeadR\x04head\x128\n" +
@@ -7538,7 +7604,8 @@ const file_risknet_v1_network_proto_rawDesc = "" +
 	"\x11NodeStatusRequest\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x18\n" +
 	"\aprocess\x18\x02 \x01(\tR\aprocess\x12\x14\n" +
-	"\x05after\x18\x03 \x01(\x04R\x05after\"\xb7\t\n" +
+	"\x05after\x18\x03 \x01(\x04R\x05after\"\x9e\n" +
+	"\n" +
 	"\x12NodeStatusResponse\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12\x12\n" +
@@ -7576,7 +7643,9 @@ const file_risknet_v1_network_proto_rawDesc = "" +
 	"\fown_controls\x18H \x01(\v2\x17.risknet.v1.OwnControlsR\vownControls\x125\n" +
 	"\bcounters\x18I \x01(\v2\x19.risknet.v1.CounterMemoryR\bcounters\x125\n" +
 	"\bpayments\x18J \x01(\v2\x19.risknet.v1.PaymentStatusR\bpayments\x12>\n" +
-	"\x0ehistory_copies\x18K \x03(\v2\x17.risknet.v1.HistoryCopyR\rhistoryCopiesB\v\n" +
+	"\x0ehistory_copies\x18K \x03(\v2\x17.risknet.v1.HistoryCopyR\rhistoryCopies\x120\n" +
+	"\x14oldest_subject_epoch\x18L \x01(\rR\x12oldestSubjectEpoch\x123\n" +
+	"\x16has_old_merchant_pairs\x18M \x01(\bR\x13hasOldMerchantPairsB\v\n" +
 	"\t_in_force\"\x98\x01\n" +
 	"\vHistoryCopy\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x15\n" +
@@ -7605,7 +7674,7 @@ const file_risknet_v1_network_proto_rawDesc = "" +
 	"\rStatusRequest\"W\n" +
 	"\x0eStatusResponse\x12)\n" +
 	"\x04rows\x18\x01 \x03(\v2\x15.risknet.v1.StatusRowR\x04rows\x12\x1a\n" +
-	"\bwarnings\x18< \x03(\tR\bwarnings\"\xc6\a\n" +
+	"\bwarnings\x18< \x03(\tR\bwarnings\"\xad\b\n" +
 	"\tStatusRow\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04role\x18\x02 \x01(\tR\x04role\x12\x12\n" +
@@ -7633,7 +7702,9 @@ const file_risknet_v1_network_proto_rawDesc = "" +
 	"\fown_controls\x18H \x01(\v2\x17.risknet.v1.OwnControlsR\vownControls\x125\n" +
 	"\bcounters\x18I \x01(\v2\x19.risknet.v1.CounterMemoryR\bcounters\x125\n" +
 	"\bpayments\x18J \x01(\v2\x19.risknet.v1.PaymentStatusR\bpayments\x12>\n" +
-	"\x0ehistory_copies\x18K \x03(\v2\x17.risknet.v1.HistoryCopyR\rhistoryCopiesB\v\n" +
+	"\x0ehistory_copies\x18K \x03(\v2\x17.risknet.v1.HistoryCopyR\rhistoryCopies\x120\n" +
+	"\x14oldest_subject_epoch\x18L \x01(\rR\x12oldestSubjectEpoch\x123\n" +
+	"\x16has_old_merchant_pairs\x18M \x01(\bR\x13hasOldMerchantPairsB\v\n" +
 	"\t_in_force\"B\n" +
 	"\x10ReadIndexRequest\x12\x17\n" +
 	"\atime_ms\x18\x01 \x01(\x03R\x06timeMs\x12\x15\n" +

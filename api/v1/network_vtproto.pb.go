@@ -991,6 +991,24 @@ func (m *Listing) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.ContentLeaf != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.ContentLeaf))
+		i--
+		dAtA[i] = 0x5
+		i--
+		dAtA[i] = 0xf0
+	}
+	if len(m.FormerTokens) > 0 {
+		for iNdEx := len(m.FormerTokens) - 1; iNdEx >= 0; iNdEx-- {
+			i -= len(m.FormerTokens[iNdEx])
+			copy(dAtA[i:], m.FormerTokens[iNdEx])
+			i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.FormerTokens[iNdEx])))
+			i--
+			dAtA[i] = 0x5
+			i--
+			dAtA[i] = 0xea
+		}
+	}
 	if m.Sides != nil {
 		size, err := m.Sides.MarshalToSizedBufferVT(dAtA[:i])
 		if err != nil {
@@ -3606,6 +3624,16 @@ func (m *InstitutionName) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.Absorbed {
+		i--
+		if m.Absorbed {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x18
+	}
 	if m.RetiredAtMs != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.RetiredAtMs))
 		i--
@@ -4404,6 +4432,25 @@ func (m *NodeStatusResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.HasOldMerchantPairs {
+		i--
+		if m.HasOldMerchantPairs {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x4
+		i--
+		dAtA[i] = 0xe8
+	}
+	if m.OldestSubjectEpoch != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.OldestSubjectEpoch))
+		i--
+		dAtA[i] = 0x4
+		i--
+		dAtA[i] = 0xe0
+	}
 	if len(m.HistoryCopies) > 0 {
 		for iNdEx := len(m.HistoryCopies) - 1; iNdEx >= 0; iNdEx-- {
 			size, err := m.HistoryCopies[iNdEx].MarshalToSizedBufferVT(dAtA[:i])
@@ -5044,6 +5091,25 @@ func (m *StatusRow) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.HasOldMerchantPairs {
+		i--
+		if m.HasOldMerchantPairs {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x4
+		i--
+		dAtA[i] = 0xe8
+	}
+	if m.OldestSubjectEpoch != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.OldestSubjectEpoch))
+		i--
+		dAtA[i] = 0x4
+		i--
+		dAtA[i] = 0xe0
 	}
 	if len(m.HistoryCopies) > 0 {
 		for iNdEx := len(m.HistoryCopies) - 1; iNdEx >= 0; iNdEx-- {
@@ -6911,6 +6977,15 @@ func (m *Listing) SizeVT() (n int) {
 		l = m.Sides.SizeVT()
 		n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
+	if len(m.FormerTokens) > 0 {
+		for _, b := range m.FormerTokens {
+			l = len(b)
+			n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
+		}
+	}
+	if m.ContentLeaf != 0 {
+		n += 2 + protohelpers.SizeOfVarint(uint64(m.ContentLeaf))
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -7810,6 +7885,9 @@ func (m *InstitutionName) SizeVT() (n int) {
 	if m.RetiredAtMs != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.RetiredAtMs))
 	}
+	if m.Absorbed {
+		n += 2
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -8246,6 +8324,12 @@ func (m *NodeStatusResponse) SizeVT() (n int) {
 			n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
 		}
 	}
+	if m.OldestSubjectEpoch != 0 {
+		n += 2 + protohelpers.SizeOfVarint(uint64(m.OldestSubjectEpoch))
+	}
+	if m.HasOldMerchantPairs {
+		n += 3
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -8474,6 +8558,12 @@ func (m *StatusRow) SizeVT() (n int) {
 			l = e.SizeVT()
 			n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
 		}
+	}
+	if m.OldestSubjectEpoch != 0 {
+		n += 2 + protohelpers.SizeOfVarint(uint64(m.OldestSubjectEpoch))
+	}
+	if m.HasOldMerchantPairs {
+		n += 3
 	}
 	n += len(m.unknownFields)
 	return n
@@ -12871,6 +12961,57 @@ func (m *Listing) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
 				return err
 			}
 			iNdEx = postIndex
+		case 93:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field FormerTokens", wireType)
+			}
+			var byteLen int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				byteLen |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			if byteLen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + byteLen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			m.FormerTokens = append(m.FormerTokens, make([]byte, postIndex-iNdEx))
+			copy(m.FormerTokens[len(m.FormerTokens)-1], dAtA[iNdEx:postIndex])
+			iNdEx = postIndex
+		case 94:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field ContentLeaf", wireType)
+			}
+			m.ContentLeaf = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.ContentLeaf |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -18665,6 +18806,26 @@ func (m *InstitutionName) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
 					break
 				}
 			}
+		case 3:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Absorbed", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.Absorbed = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -21631,6 +21792,45 @@ func (m *NodeStatusResponse) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
 				return err
 			}
 			iNdEx = postIndex
+		case 76:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field OldestSubjectEpoch", wireType)
+			}
+			m.OldestSubjectEpoch = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.OldestSubjectEpoch |= uint32(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 77:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field HasOldMerchantPairs", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.HasOldMerchantPairs = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -23250,6 +23450,45 @@ func (m *StatusRow) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
 				return err
 			}
 			iNdEx = postIndex
+		case 76:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field OldestSubjectEpoch", wireType)
+			}
+			m.OldestSubjectEpoch = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.OldestSubjectEpoch |= uint32(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 77:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field HasOldMerchantPairs", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.HasOldMerchantPairs = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -19,6 +19,7 @@ type Subject struct {
 	Asked []risk.TokenLookup
 
 	IsName, IsPlaceholder bool
+	Absorbed              uint8
 }
 
 func (s *Subject) isPayer() bool  { return s.Role == risk.RolePayer && payment.IdentifiesPayer(s.Kind) }

@@ -151,7 +151,11 @@ func AddOpening(path string, opening client.NamedCommitmentOpening) error {
 // CodesChange is a pending edit to the directory of institution codes. Such a code is the prefix of
 // a merchant or account identifier, and identifies the acquirer or bank. The methods accept an
 // institution's code or any of its aliases.
-type CodesChange struct{ before, After *risk.InstitutionCodes }
+type CodesChange struct {
+	before, After *risk.InstitutionCodes
+	// OmitsMarks must be set before protocol 14, which has no [risk.InstitutionName.IsAbsorbed].
+	OmitsMarks bool
+}
 
 // NewCodesChange starts an empty edit of the current directory.
 func NewCodesChange(current *risk.InstitutionCodes) *CodesChange {
@@ -205,8 +209,9 @@ func (c *CodesChange) MoveToSuccessor(oldName, successor string) error {
 	if err != nil {
 		return err
 	}
-	for _, name := range old.Names {
+	for i, name := range old.Names {
 		if nameIndex(institution, name.Name) < 0 {
+			name.IsAbsorbed = name.IsAbsorbed || i == 0 && !c.OmitsMarks
 			institution.Names = append(institution.Names, name)
 		}
 	}

@@ -101,13 +101,16 @@ func (c *fraudSubjects) addSubject(line *fraudLine, value string) {
 		line.ShopNumber = identifier.Value
 	}
 	field = withCheckedRole(field, stored.PartiesOf([]*apiv1.Subject{f.hashField(field, identifier)}), line.payment.Parties)
-	protection := f.whyProtected(field, line.payment.Parties)
+	protection, checked := f.whyProtected(field, line.payment.Parties), identifier
+	if merchant, isLabel := identifier.WithoutLabel(); isLabel { // a check of the label finds this listing too
+		identifier, value = merchant, merchant.Value
+	}
 	switch key := f.keys.Ring().ListSubject(identifier).Token; {
 	case protection != "":
 		line.leaveOut(i18n.Textf(protection))
 	case f.reported[key]: // from an earlier file
 		line.leaveOut(i18n.Textf(skippedRepeated))
-	case f.differsFromCheck(field, identifier, line.payment):
+	case f.differsFromCheck(field, checked, line.payment):
 		line.leaveOut(i18n.Textf(skippedNoMatch))
 		f.unsent.add(line)
 	case c.byToken[key] == nil:

@@ -28,6 +28,11 @@ func IsRefundType(text string) bool {
 	return slices.ContainsFunc(refundWords, func(word string) bool { return strings.Contains(text, word) })
 }
 
+// IsChargebackType reports whether a cell gives the type of its row as a chargeback.
+func IsChargebackType(c Column, text string) bool {
+	return IsTypeField(c.Field) && ParsePaymentResult(text) == "charged_back"
+}
+
 // PaymentStatus is the field of a column that says whether a payment went through.
 const PaymentStatus = "payment_status"
 

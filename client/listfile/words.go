@@ -62,7 +62,8 @@ var paymentResults = wordMap(map[string]string{
 // reversalWords and openWords are the states of an unpaid order that was reversed, or can still be paid.
 const (
 	reversalWords = "reversed reversal void voided revoked 冲正 已冲正 冲正成功 撤销 已撤销 撤销成功"
-	openWords     = "notpay unpaid waitbuyerpay userpaying accept 待支付 未支付 待付款 未付款 等待买家付款 支付中 用户支付中"
+	openWords     = "notpay unpaid waitbuyerpay userpaying accept 待支付 未支付 待付款 未付款 等待买家付款 支付中 用户支付中 " +
+		"等待付款 等待支付 处理中 交易处理中 pending processing created new"
 )
 
 var reversals, openStates = wordSet(reversalWords), wordSet(openWords)
@@ -76,11 +77,12 @@ func IsOpenState(text string) bool { return openStates[squeezeWord(text)] }
 // gatewayResults are further results, written without underscores. Unlike paymentResults, they never
 // make a column's title a question: a column "error" or "captured" does not hold the result.
 var gatewayResults = wordMap(map[string]string{
-	"approved":       "authorised authorized accept accepted allow allowed pass captured sentforsettle settledexternally 放行",
+	"approved":       "authorised authorized accept accepted allow allowed pass captured sentforsettle settledexternally 放行 已结算 已清算",
 	"declined":       "deny denied reject block blocked error insufficientfunds 拦截 余额不足",
 	"confirmed_good": "legit nonfraud nofraud notfraud",
 	"unpaid":         "expired unpaid waitbuyerpay userpaying 待付款 未付款 等待买家付款 支付中 用户支付中 超时关闭 订单关闭 已过期 " + reversalWords,
-	"refunded":       "refundedexternally",
+	"refunded":       "refundedexternally 全额退款 已全额退款",
+	"charged_back":   "退单 已退单",
 	"dispute_won": "chargebackreversed chargebackreversal chargebackwon disputewon won prearbitrationwon schemearbitrationwon " +
 		"issuerresponsetimeframeexpired 拒付撤销 拒付已撤销 抗辩成功",
 })

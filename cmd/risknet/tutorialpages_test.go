@@ -107,7 +107,7 @@ func TestEachGuideStepLinksToTheNext(t *testing.T) {
 var commandLine = regexp.MustCompile(`(?m)^[^\s}]`)
 
 func TestGuideIsShort(t *testing.T) {
-	const limit = 62
+	const limit = 67
 	count := 0
 	for _, name := range guideSteps {
 		for _, b := range readBlocks(t, tutorialPath(name)) {

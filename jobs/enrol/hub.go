@@ -114,13 +114,13 @@ func (h *Hub) Register(ctx context.Context, terms Terms, r Request) (Membership,
 	return membership, err
 }
 
-// matchesEpochs reports whether keys has exactly one key for each epoch, in the same order. An
+// matchesEpochs reports whether keys ends with one key for each epoch, in the same order. An
 // epoch is the numbered period in which one token key is used.
 func matchesEpochs(keys []serving.TokenKey, epochs []uint32) bool {
-	return slices.EqualFunc(keys, epochs, func(k serving.TokenKey, epoch uint32) bool { return uint32(k.Epoch) == epoch })
+	return slices.EqualFunc(keys[max(0, len(keys)-len(epochs)):], epochs, func(k serving.TokenKey, epoch uint32) bool { return uint32(k.Epoch) == epoch })
 }
 
-// tokenKeys fetches the token keys that are currently in use from the client's node.
+// tokenKeys fetches the token keys for a new node from the client's node.
 func (h *Hub) tokenKeys(ctx context.Context) ([]serving.TokenKey, error) {
 	endpoint := h.Client.Endpoint()
 	conn, err := h.Client.Conn(endpoint)
@@ -132,7 +132,7 @@ func (h *Hub) tokenKeys(ctx context.Context) ([]serving.TokenKey, error) {
 		return nil, problem.Errorf("token keys: %w; check that the node at %s is running, or try another with --endpoint", err, endpoint)
 	}
 	var keys []serving.TokenKey
-	for _, k := range ring.Keys {
+	for _, k := range ring.KeysForNewNode() {
 		if len(k.Secret) != 32 {
 			return nil, problem.Errorf("token keys: the key of epoch %d has %d bytes instead of 32; check the token_keys setting of the node at %s", k.Epoch, len(k.Secret), endpoint)
 		}

@@ -16,7 +16,7 @@ func explainTokenKey(e *apiv1.InboxEntry) (texts []Text) {
 	case e.What == "token_key_closed":
 		texts = append(texts, i18n.Textf("the hub has retired their token key, so these own lists and exceptions no longer apply"))
 	default:
-		texts = append(texts, i18n.Textf("the hub has opened epoch %d; before it closes the old one, reimport the lists that you report, and rerun risknet inbox watch", left.Epoch))
+		texts = append(texts, i18n.Textf("the hub has opened epoch %d; before it closes the old one, reimport the lists that you report", left.Epoch))
 	}
 	for _, list := range left.OwnLists {
 		if listname.IsSingle(list.Source) {
@@ -30,7 +30,7 @@ func explainTokenKey(e *apiv1.InboxEntry) (texts []Text) {
 			i18n.Count(int(left.Exceptions), "exception")))
 	}
 	if left.Exceptions > 0 && e.What != "token_key_closed" {
-		texts = append(texts, i18n.Textf("listings and own-list entries count as new once they move to the new key, so exceptions other than allow then stop softening them; to soften them again, remove and add the exception after the move"))
+		texts = append(texts, i18n.Textf("own-list entries count as new once they move to the new key, so exceptions other than allow then stop softening them; to soften them again, remove and add the exception after the move"))
 	}
 	return texts
 }

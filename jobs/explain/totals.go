@@ -52,15 +52,18 @@ func TotalOf(v rules.CounterValue) Total {
 func (t Total) Describe(d *apiv1.Decision) Text {
 	c := t.Values[0].Counter
 	var values i18n.List
+	name := d.CounterName(c.ID, c.Name)
 	if !c.IsBuiltIn {
-		if !slices.ContainsFunc(d.Counters, func(r *apiv1.CounterReading) bool { return r.Name == c.Name }) {
+		if name == "" {
 			return i18n.Textf("%s: none, because the check lacks the identifiers", CounterInWords(c))
 		}
-		values = append(values, valueInWords(d, c, "count", c.Name+".count"), valueInWords(d, c, "amount", c.Name+".amount"))
+		values = append(values, valueInWords(d, c, "count", name+".count"), valueInWords(d, c, "amount", name+".amount"))
 	}
 	for _, v := range t.Values {
-		if c.IsBuiltIn || v.Measure != "count" && v.Measure != "amount" {
+		if c.IsBuiltIn {
 			values = append(values, valueInWords(d, c, v.Measure, v.Name))
+		} else if v.Measure != "count" && v.Measure != "amount" {
+			values = append(values, valueInWords(d, c, v.Measure, name+"."+v.Measure))
 		}
 	}
 	return i18n.Textf("{total}%s: %s", CounterInWords(c), values)
@@ -163,12 +166,11 @@ func secondsInWords(seconds int64) Text {
 	if seconds == day {
 		return i18n.Textf("%s", i18n.Count(day/hour, "hour"))
 	}
+	parts := []int{int(seconds / day), int(seconds % day / hour), int(seconds % hour / minute), int(seconds % minute)}
+	counts := []i18n.Counted{i18n.Count(parts[0], "day"), i18n.Count(parts[1], "hour"), i18n.Count(parts[2], "minute"), i18n.Count(parts[3], "second")}
 	var english, chinese []string
-	for _, part := range []struct {
-		n    int64
-		unit string
-	}{{seconds / day, "day"}, {seconds % day / hour, "hour"}, {seconds % hour / minute, "minute"}, {seconds % minute, "second"}} {
-		if count := i18n.Count(int(part.n), part.unit); part.n != 0 || part.unit == "second" && english == nil {
+	for i, count := range counts {
+		if parts[i] != 0 || i == len(counts)-1 && english == nil {
 			english, chinese = append(english, count.String()), append(chinese, count.Chinese())
 		}
 	}

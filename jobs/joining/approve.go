@@ -70,7 +70,7 @@ func (a *Approval) addMembership(ctx context.Context, author *client.Author, bod
 	body.Reporter = cmp.Or(a.institution.GetReporter(), a.opening().Reporter.String())
 	return a.hub.Ask(ctx, func(ctx context.Context, conn grpc.ClientConnInterface) error {
 		ring, err := apiv1.NewTokensClient(conn).Keyring(ctx, &apiv1.KeyringRequest{})
-		for _, key := range ring.GetKeys() {
+		for _, key := range ring.KeysForNewNode() {
 			body.TokenKeys += fmt.Sprintf("%d %x\n", key.Epoch, key.Secret)
 		}
 		return err

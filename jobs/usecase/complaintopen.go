@@ -70,6 +70,7 @@ type ComplaintsOpened struct {
 type complaintSender interface {
 	client.SealingNode
 	complaints.HubNode
+	CurrentListings(ctx context.Context, ids ...risk.ListingID) ([]risk.ListingID, error)
 	LookupReporters(ctx context.Context, ids ...risk.ListingID) ([]string, error)
 }
 
@@ -110,11 +111,15 @@ func ValidateComplaintFiler(profile *client.Profile) error {
 	return nil
 }
 
-// distinctListings returns at least one listing. If there are several, it fails on an unknown one, so that a
+// distinctListings follows moves, and returns at least one listing. If there are several, it fails on an unknown one, so that a
 // list with a typo opens nothing.
 func (r ComplaintOpening) distinctListings(ctx context.Context, node complaintSender) (listings []risk.ListingID, err error) {
+	current, err := node.CurrentListings(ctx, r.Listings...)
+	if err != nil {
+		return nil, err
+	}
 	isSeen := map[risk.ListingID]bool{}
-	for _, id := range r.Listings {
+	for _, id := range current {
 		if !isSeen[id] {
 			listings = append(listings, id)
 		}

@@ -159,7 +159,7 @@ func (s *Service) fillQuery(scratch *checkScratch, keys *KeyState) error {
 			s.addNote(q, "subjects.value", nonIdentifyingValueNote(i, token.Unrouted))
 			tokens = nil
 		}
-		q.Subjects = append(q.Subjects, check.Subject{Kind: subject.kind, Role: subject.role, Asked: tokens})
+		q.Subjects = append(q.Subjects, check.Subject{Kind: subject.kind, Role: subject.role, Asked: tokens, Absorbed: uint8(keys.codes.AbsorbedNames(subject.kind))})
 		keys.mark(&q.Subjects[i], subject)
 	}
 	if q.Closed = q.Closed[:0]; len(keys.closed) > 0 && s.checker.ReadsBeforeKeyChange(q.Now.UnixMilli()) {
@@ -193,7 +193,8 @@ func (s *Service) subjectTokens(scratch *checkScratch, subject *requestSubject, 
 	case decoded.scopesVersion != keys.ScopesVersion && !keys.coversAllScopes(decoded.scopesVersion, scratch.caller.Institution == s.config.Institution):
 		return nil, rpcerror.Errorf(problem.WrongState, "scopes_version: the tokens were computed with keyring version %d, but version %d is in use; fetch the keyring again", decoded.scopesVersion, keys.ScopesVersion)
 	default:
-		return decoded.tokens[subject.tokenStart:subject.tokenEnd:subject.tokenEnd], subject.unreadableError()
+		tokens, _ := keys.cutClosed(decoded.tokens[subject.tokenStart:subject.tokenEnd])
+		return tokens, subject.unreadableError()
 	}
 }
 

@@ -32,7 +32,7 @@ func BaselineToken(token risk.Token) risk.Token {
 func NewBaseline(listings []risk.ListingDetail, leaf uint64) Baseline {
 	var text []byte
 	for i := range listings {
-		if l := &listings[i].Listing; !l.State.Terminal() && contentLeaf(l) <= leaf && len(text) < maxBaselineBytes {
+		if l := &listings[i].Listing; !l.State.Terminal() && listings[i].ContentLeaf() <= leaf && len(text) < maxBaselineBytes {
 			text = fmt.Appendf(text, "%016x%04x%016x", l.ID.Leaf, l.ID.Item, endedComplaint(&listings[i])<<complaintShift|strictness(&listings[i]))
 		}
 	}
@@ -50,7 +50,7 @@ func (e Exception) YieldsToRevision(d *risk.ListingDetail, b Baseline) bool {
 		return true
 	}
 	if !isKnown {
-		return contentLeaf(&d.Listing) > e.Leaf
+		return d.ContentLeaf() > e.Leaf
 	}
 	return strictness(d)&^before != 0
 }
@@ -79,8 +79,6 @@ func (b Baseline) number() uint64 {
 	n, _ := strconv.ParseUint(string(b), 16, 64) // with zero, the exception hides less
 	return n
 }
-
-func contentLeaf(l *risk.Listing) uint64 { return max(l.ID.Leaf, l.Rev.Leaf, l.ContentItem().Leaf) }
 
 // strictness returns a set of bits, to which every escalation adds at least one.
 func strictness(d *risk.ListingDetail) uint64 {

@@ -22,14 +22,16 @@ import (
 type Codes struct {
 	isComplete bool
 	names      [risk.Kinds]map[string]institutionName
-	// withoutZeros has the numeric codes without the leading zeros that a spreadsheet removes. An entry has no
-	// institution if several would fit.
-	withoutZeros [risk.Kinds]map[string]institutionName
+	// withoutZeros has the numeric codes without leading zeros, which a spreadsheet removes and a host may add. An entry
+	// has no institution if several would fit.
+	withoutZeros  [risk.Kinds]map[string]institutionName
+	absorbedNames [risk.Kinds]int // the highest index of an absorbed code among an institution's names
 }
 
 type institutionName struct {
 	institution *institution
 	isRetired   bool
+	isAbsorbed  bool
 }
 
 type institution struct {
@@ -72,8 +74,7 @@ func (c *Codes) add(kind risk.Kind, entry *risk.InstitutionCodeEntry, now int64)
 	inst, isRetired := &institution{}, entry.Names[0].RetiredAt != 0
 	for i, name := range entry.Names {
 		if i == 0 || name.NeedsLookupAt(now) {
-			inst.names = append(inst.names, name.Name)
-			c.names[kind][name.Name] = institutionName{inst, isRetired || name.RetiredAt != 0}
+			c.addName(kind, name.Name, institutionName{inst, isRetired || name.RetiredAt != 0, name.IsAbsorbed})
 			c.addWithoutZeros(kind, name.Name)
 		}
 	}
@@ -82,16 +83,23 @@ func (c *Codes) add(kind risk.Kind, entry *risk.InstitutionCodeEntry, now int64)
 		if _, exists := c.names[kind][longBIC]; exists || !isBIC(name) {
 			continue
 		}
-		c.names[kind][longBIC] = c.names[kind][name]
+		c.names[kind][longBIC] = institutionName{institution: inst, isRetired: c.names[kind][name].isRetired}
 		if len(inst.names) < maxLookupNames {
 			inst.names = append(inst.names, longBIC)
 		}
 	}
 }
 
+func (c *Codes) addName(kind risk.Kind, text string, name institutionName) {
+	if name.isAbsorbed {
+		c.absorbedNames[kind] = max(c.absorbedNames[kind], len(name.institution.names))
+	}
+	name.institution.names, c.names[kind][text] = append(name.institution.names, text), name
+}
+
 func (c *Codes) addWithoutZeros(kind risk.Kind, code string) {
 	short, name := strings.TrimLeft(code, "0"), c.names[kind][code]
-	if short == code || !isDigits(code) || kind == risk.KindAccount && sharedClearingNumbers[short] {
+	if short == "" || !isDigits(code) || kind == risk.KindAccount && sharedClearingNumbers[short] {
 		return
 	}
 	if other, exists := c.withoutZeros[kind][short]; exists && other.institution != name.institution {
@@ -149,6 +157,15 @@ func (c *Codes) Canonical(kind risk.Kind, value string) string {
 		return value
 	}
 	return name.institution.names[0] + value[codeEnd:]
+}
+
+// isPadded reports whether a value's code is one of the directory's with zeros in front.
+func (c *Codes) isPadded(kind risk.Kind, value string) bool {
+	if c == nil || !strings.HasPrefix(value, "0") {
+		return false
+	}
+	code, _, _ := strings.Cut(value, "/")
+	return c.names[kind][code].institution == nil && c.names[kind][strings.TrimLeft(code, "0")].institution != nil
 }
 
 // AppendAliases appends to dst the other spellings under which a normalised value may be listed.

@@ -1,6 +1,7 @@
 package token
 
 import (
+	"crypto/cipher"
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/binary"
@@ -55,6 +56,8 @@ func (k Key) LogValue() slog.Value { return slog.StringValue(k.String()) }
 type Hasher struct {
 	epoch  risk.Epoch
 	states sync.Pool // has *state
+	// cipher encrypts the tokens of earlier keys; see former.go.
+	cipher func() cipher.Block
 }
 
 // state is an HMAC that has already hashed its key. That takes two thirds of the time for a short
@@ -70,7 +73,7 @@ type state struct {
 
 // NewHasher returns the hasher of a key.
 func NewHasher(key Key) *Hasher {
-	h := &Hasher{epoch: key.Epoch}
+	h := &Hasher{epoch: key.Epoch, cipher: sync.OnceValue(key.formerCipher)}
 	h.states.New = func() any {
 		secret := key.Secret()
 		s := &state{mac: hmac.New(sha256.New, secret[:]), msg: make([]byte, 0, 128)}

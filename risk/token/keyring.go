@@ -19,7 +19,9 @@ type Keyring struct {
 	listsPlainForms bool      // listings can have the token of a plain form
 	codes           *Codes    // the directory of institution codes, or nil
 
-	findsWalletAliases bool // see walletAliasProtocol
+	findsWalletAliases bool    // see walletAliasProtocol
+	listsFormerTokens  bool    // see [Keyring.FormerTokens]
+	closed             *Hasher // of the newest closed key, or nil
 
 	// borrowed holds a state of each hasher. It is set only in the private copy that AppendManyLookups uses.
 	borrowed [risk.MaxLiveEpochs]*state
@@ -51,6 +53,7 @@ func (r *Keyring) ForProtocol(protocol uint32) *Keyring {
 	return &Keyring{
 		hashers: r.hashers, newForms: protocol >= newFormsProtocol, listsPlainForms: protocol >= risk.FirstProtocolWithPlainTokens,
 		findsWalletAliases: protocol >= walletAliasProtocol, codes: r.codes,
+		listsFormerTokens: protocol >= risk.FirstProtocolWithFormerTokens, closed: r.closed,
 	}
 }
 
@@ -130,6 +133,7 @@ func (r *Keyring) ReplacedTokens(s Subject) []risk.TokenLookup {
 //   - for a wallet with a [Subject.WalletAlias], the wallet at the known operator;
 //   - for an XRP address with a tag, the whole account;
 //   - for a company, the agent with the same value, and the reverse;
+//   - for a merchant whose number is followed by its name, the number alone;
 //   - the plain form, which all spellings of a subject share (see [Keyring.PlainTokens]);
 //   - the first release's normal form of raw;
 //   - other spellings that the first release treated as distinct, such as a UUID in upper case,

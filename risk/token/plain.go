@@ -54,6 +54,9 @@ func (r *Keyring) appendSpellingTokens(dst []risk.TokenLookup, s *Subject, inUse
 	if s.unwrapped != "" {
 		dst = r.appendValueTokens(dst, s.Kind, s.unwrapped, inUse)
 	}
+	if merchant, isLabel := s.WithoutLabel(); isLabel {
+		dst = r.appendCodeTokens(dst, s.Kind, merchant.Value)
+	}
 	if s.walletAlias != "" && r.findsWalletAliases {
 		dst = r.appendValueTokens(dst, s.Kind, s.walletAtKnownOperator(), inUse)
 	}
@@ -73,16 +76,25 @@ func (r *Keyring) appendSpellingTokens(dst []risk.TokenLookup, s *Subject, inUse
 // exception is found in other spellings. There is one for each epoch in use, the newest first. It
 // returns nil if they equal [Keyring.ListingTokens], or if the network's protocol has no plain forms.
 func (r *Keyring) PlainTokens(s Subject) []risk.TokenLookup {
-	if !r.listsPlainForms || !hasPlainForms[s.Kind] && s.unwrapped == "" {
-		return nil
+	if plain := r.plainForm(&s); plain != "" {
+		return appendTokens(r, nil, s.Kind, risk.Scope{}, plain)
 	}
+	return nil
+}
+
+// plainForm returns "" if a listing of s needs no plain token.
+func (r *Keyring) plainForm(s *Subject) string {
 	var buffer [plainBufferBytes]byte
-	plain := appendPlainForm(buffer[:0], &s)
-	if len(plain) == 0 && s.unwrapped != "" {
+	plain := appendPlainForm(buffer[:0], s)
+	switch {
+	case len(plain) > 0:
+	case s.unwrapped != "":
 		plain = append(plain, r.codes.Canonical(s.Kind, s.unwrapped)...)
+	case r.codes.isPadded(s.Kind, s.Value): // a check of v0.10.0 looks up only this spelling
+		plain = append(plain, s.Value...)
 	}
-	if len(plain) == 0 || string(plain) == r.listedAs(&s) {
-		return nil
+	if !r.listsPlainForms || len(plain) == 0 || string(plain) == r.listedAs(s) {
+		return ""
 	}
-	return appendTokens(r, nil, s.Kind, risk.Scope{}, plain)
+	return string(plain)
 }

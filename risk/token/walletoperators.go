@@ -282,10 +282,9 @@ func (c *Codes) addOperator(entry *risk.InstitutionCodeEntry, now int64) {
 		c.names[risk.KindWallet] = map[string]institutionName{}
 	}
 	inst, retired := &institution{}, entry.Names[0].RetiredAt != 0
-	add := func(name string, retired bool) {
+	add := func(name string, retired, absorbed bool) {
 		if _, exists := c.names[risk.KindWallet][name]; !exists && len(inst.names) < maxLookupNames {
-			inst.names = append(inst.names, name)
-			c.names[risk.KindWallet][name] = institutionName{inst, retired}
+			c.addName(risk.KindWallet, name, institutionName{inst, retired, absorbed})
 		}
 	}
 	for i, name := range entry.Names {
@@ -294,13 +293,13 @@ func (c *Codes) addOperator(entry *risk.InstitutionCodeEntry, now int64) {
 		if _, isChain := findChain(lowerName); isChain || operator == "" || i > 0 && !name.NeedsLookupAt(now) {
 			continue
 		}
-		add(operator, retired || name.RetiredAt != 0)
+		add(operator, retired || name.RetiredAt != 0, name.IsAbsorbed)
 		if builtin != nil {
 			for _, alias := range builtin.names {
-				add(alias, false)
+				add(alias, false, false)
 			}
 		} else if hyphenated := strings.ReplaceAll(lowerName, " ", "-"); isChainName(hyphenated) {
-			add(hyphenated, false) // the first release's spelling of the name
+			add(hyphenated, false, false) // the first release's spelling of the name
 		}
 	}
 }

@@ -25,6 +25,8 @@ type load struct {
 const (
 	hour     = day / 24
 	maxLoads = 256
+	// exportLead is how much earlier than its check an export may date a payment.
+	exportLead = hour / 60
 )
 
 // NotePeriod notes the time of a payment.
@@ -53,7 +55,7 @@ func (s *Store) NotePeriod(e *Event, isUnstored bool) {
 // that were made from keptFrom on. The table of payments recognizes the last day's.
 func (s *Store) Covers(e *Event, keptFrom int64) bool {
 	p, known := &s.periods, e.Now-day
-	if keptFrom = min(keptFrom, known); p.liveSince.Load() <= e.At && e.At < keptFrom {
+	if keptFrom = min(keptFrom, known); p.liveSince.Load()-exportLead <= e.At && e.At < keptFrom {
 		return true
 	}
 	p.mu.Lock()

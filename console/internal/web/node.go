@@ -46,6 +46,7 @@ type riskNode interface {
 	Activity(ctx context.Context, request *apiv1.GetActivityRequest) (*apiv1.SubjectActivity, error)
 	CountRefusals(ctx context.Context, request *apiv1.CountRefusalsRequest) (*apiv1.RefusalsResult, error)
 	CountSilenced(ctx context.Context, correction risk.Correction) (int, error)
+	CurrentListings(ctx context.Context, ids ...risk.ListingID) ([]risk.ListingID, error)
 	LookupReporters(ctx context.Context, ids ...risk.ListingID) ([]string, error)
 	PreviewAdvice(ctx context.Context, subject *apiv1.Subject) (*apiv1.PreviewAdviceResponse, error)
 	OwnLists(ctx context.Context) ([]*apiv1.OwnList, error)

@@ -2,6 +2,7 @@ package history
 
 import (
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -22,9 +23,9 @@ type label struct {
 
 // labelReader reads the labels of one table.
 type labelReader struct {
-	columns               []listfile.Column
-	fraud, result, status []int
-	known                 map[labelCell]label
+	columns                      []listfile.Column
+	fraud, result, status, types []int
+	known                        map[labelCell]label
 }
 
 type labelCell struct {
@@ -37,7 +38,10 @@ const maxKnownLabels = 1000
 
 func newLabelReader(columns []listfile.Column) *labelReader {
 	indexes := indexColumns(columns)
-	return &labelReader{columns: columns, fraud: indexes[fieldFraud], result: indexes[fieldResult], status: indexes[listfile.RowStatus], known: map[labelCell]label{}}
+	return &labelReader{
+		columns: columns, fraud: indexes[fieldFraud], result: indexes[fieldResult], status: indexes[listfile.RowStatus],
+		types: slices.Concat(indexes[listfile.TransactionType], indexes[listfile.BusinessType]), known: map[labelCell]label{},
+	}
 }
 
 // read returns the first label of a row. The column fraud comes before the column result.
@@ -51,10 +55,19 @@ func (r *labelReader) read(cells []string) (label, error) {
 
 // readStatus returns what the column status says. An unknown word counts as paid, as with "check --file --history".
 func (r *labelReader) readStatus(cells []string) label {
-	if _, isYesOrNo := listfile.ParseYesNo(firstFilled(cells, r.status)); isYesOrNo {
+	for _, i := range r.types {
+		if listfile.IsChargebackType(r.columns[i], cells[i]) {
+			return label{result: outcome.ChargedBack, step: listfile.StepChargeback, isChargeback: true}
+		}
+	}
+	text := firstFilled(cells, r.status)
+	if _, isYesOrNo := listfile.ParseYesNo(text); isYesOrNo {
 		return label{}
 	}
-	l, _ := r.readFirst(cells, r.status)
+	l, err := r.readFirst(cells, r.status)
+	if err != nil && listfile.IsOpenState(text) {
+		l.result = outcome.Declined
+	}
 	return l
 }
 

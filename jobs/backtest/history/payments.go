@@ -146,6 +146,9 @@ func (t *paymentTable) readRow(row *listfile.Row) error {
 	if l.step = cmp.Or(l.step, status.step); l.result == outcome.None && status.result.IsFinding() {
 		l = status
 	}
+	if status.result == outcome.Reversed {
+		amount.minor, amount.isRefund = max(amount.minor, -amount.minor), false
+	}
 	if isMarked || amount.isRefund || l.step == listfile.StepRefunded && amount.minor == 0 && !amount.isMissing {
 		return t.readReversal(row, amount, details, l)
 	}

@@ -23,6 +23,7 @@ import (
 	"github.com/risknet/risknet/node/base/config"
 	"github.com/risknet/risknet/node/base/owndata"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/token"
 )
 
 // Env is shared by all features of a node. It is immutable once the node is open.
@@ -44,6 +45,8 @@ type Env struct {
 	DownSiblings *owndata.NodeSet
 	// FreeBytes returns the free space on the disk of the data directory, as of the last second. It may be nil.
 	FreeBytes func() int64
+	// Converter connects stored tokens with the listings under later token keys.
+	Converter token.Converter
 	// Nodes returns the records of all nodes in the network, including this one. They must not be changed.
 	Nodes func() ([]*risk.NodeRecord, error)
 	// Dial connects to a node. It fails if a different node answers at the address.

@@ -3,17 +3,18 @@
 // After a key rotation or a merger, an import moves a listing: it reports the subject under its new token, and
 // lifts the old listing with risk.LiftKeepingCase. The subject is still listed, so no inbox entry or alert may call it cleared.
 //
-// Real lifts use that reason too. A caller that knows the subject's newer token gets an exact result from
-// [Detector.ChooseReplacement]. The ledger does not connect the two tokens, so for other callers a lift counts as
+// Real lifts use that reason too. A replacement under a new key names the old token, so [Detector.Successor] is exact.
+// One from v0.10.0 does not, nor does one after a merger that the directory has not marked. Then a lift counts as
 // a move if the reporter had created a possible replacement, and only for as long as one remains. That is a later
-// listing with the same kind, list and risk code, which either has a newer token key, or has a kind that mergers
-// affect and was reported just before the lift.
+// listing with the same kind, list and risk code, which either has a newer token key and no former tokens, or has a kind
+// that mergers affect and was reported just before the lift.
 package moves
 
 import (
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/node/base/importrun"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/token"
 	"github.com/risknet/risknet/store"
 )
 
@@ -30,15 +31,16 @@ var _ State = (*store.Store)(nil)
 
 // Detector finds moved listings. It is not safe for concurrent use.
 type Detector struct {
-	state State
-	lifts map[uint64]*liftCommand // by ledger index
+	state     State
+	converter token.Converter
+	lifts     map[uint64]*liftCommand // by ledger index
 	// reports caches, by ledger index, the first item of the report to which each item of a command belongs.
 	reports map[uint64][]uint16
 }
 
 // NewDetector returns a Detector with an empty cache.
-func NewDetector(state State) *Detector {
-	return &Detector{state, map[uint64]*liftCommand{}, map[uint64][]uint16{}}
+func NewDetector(state State, converter token.Converter) *Detector {
+	return &Detector{state, converter, map[uint64]*liftCommand{}, map[uint64][]uint16{}}
 }
 
 // liftCommand is a command that has lifted listings.
@@ -79,6 +81,11 @@ func (d *Detector) HasMoved(view *check.View, detail *risk.ListingDetail, now in
 	if lift.author != listing.Reporter || !lift.targets[listing.ID] {
 		return false, nil
 	}
+	if successor, err := d.Successor(view.Version, detail, now); err != nil {
+		return false, err
+	} else if successor != nil {
+		return d.IsOpenOrMoved(view, successor, now)
+	}
 	group := groupOf(detail)
 	if id, isCached := lift.replacements[group]; isCached {
 		if id == (risk.ListingID{}) {
@@ -98,6 +105,37 @@ func (d *Detector) HasMoved(view *check.View, detail *risk.ListingDetail, now in
 	}
 	lift.replacements[group] = id
 	return id != risk.ListingID{}, nil
+}
+
+// Successor returns the listing that names a moved listing's token, or nil. It may have ended or moved since.
+func (d *Detector) Successor(version uint64, detail *risk.ListingDetail, now int64) (*risk.ListingDetail, error) {
+	if detail.Listing.State != risk.Withdrawn {
+		return nil, nil
+	}
+	var candidates []*risk.ListingDetail
+	for _, former := range d.converter.Convert(detail.Body.Epoch, detail.Body.Token) {
+		listings, _, err := d.state.Reader().StandingAt(version, detail.Listing.Item.Kind, former, now)
+		if err != nil {
+			return nil, err
+		}
+		for i := range listings {
+			// An import reports before it lifts, so a later listing is a new report.
+			if l := &listings[i].Listing; l.Reporter == detail.Listing.Reporter && l.ID.Leaf <= detail.Listing.Cause.Leaf {
+				candidates = append(candidates, &listings[i])
+			}
+		}
+	}
+	return d.ChooseReplacement(detail, candidates, now)
+}
+
+// Follow returns the last successor of a listing, or else its own id.
+func (d *Detector) Follow(version uint64, id risk.ListingID, now int64) (risk.ListingID, error) {
+	detail, err := d.state.Reader().ByID(version, id)
+	for detail != nil && err == nil {
+		id = detail.Listing.ID
+		detail, err = d.Successor(version, detail, now)
+	}
+	return id, err
 }
 
 // IsOpenOrMoved reports whether a listing has not ended, or has moved. detail may be nil.
@@ -162,7 +200,7 @@ func (d *Detector) findReplacement(view *check.View, lift *liftCommand, old list
 			if !isInImport && group.epoch == old.epoch {
 				return id, true, nil
 			}
-			if !group.mayReplace(old, isInImport) {
+			if !group.mayReplace(old, isInImport) || group.epoch > old.epoch && len(detail.Body.FormerTokens) > 0 {
 				continue
 			}
 			if isOpen, err := d.IsOpenOrMoved(view, detail, now); err != nil || isOpen {

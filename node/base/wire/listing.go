@@ -20,10 +20,13 @@ func Listing(detail *risk.ListingDetail, now int64) *apiv1.Listing {
 		EffectiveMs: body.Effective, ReviewMs: body.Review, Channel: body.Channel, Reference: body.Reference,
 		Tier: uint32(body.Tier), Handling: uint32(body.Handling), Exit: AppealInstructions(&body.Exit), // Exit holds the appeal instructions
 		Note: body.Note, NoteZh: body.NoteZH, Revisions: uint32(listing.Revisions), EndedAtMs: listing.EndedAt,
-		Ruling: detail.RulingState(),
+		Ruling: detail.RulingState(), ContentLeaf: detail.ContentLeaf(),
 	}
 	if body.PlainToken != (risk.Token{}) {
 		message.PlainToken = append([]byte(nil), body.PlainToken[:]...)
+	}
+	for _, token := range body.FormerTokens {
+		message.FormerTokens = append(message.FormerTokens, token[:])
 	}
 	if !listing.Dispute.Complaint.IsZero() {
 		// Late and VerifiesFromMs are the same deadline. If the complaint is still open at that

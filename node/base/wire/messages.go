@@ -63,7 +63,7 @@ func InstitutionCodes(codes *risk.InstitutionCodes) *apiv1.InstitutionCodes {
 			}
 		}
 		for _, name := range codes.List[i].Names {
-			code.Names = append(code.Names, &apiv1.InstitutionName{Name: name.Name, RetiredAtMs: name.RetiredAt})
+			code.Names = append(code.Names, &apiv1.InstitutionName{Name: name.Name, RetiredAtMs: name.RetiredAt, Absorbed: name.IsAbsorbed})
 		}
 		m.Institutions = append(m.Institutions, code)
 	}

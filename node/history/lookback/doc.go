@@ -8,7 +8,7 @@
 //   - search.go: collects changed listings
 //   - pass.go, review.go: find the payments that a change concerns
 //   - examine.go: decides which alerts a payment gets
-//   - rotation.go, pairing.go: connect the payments from before a key rotation to newer tokens
+//   - rotation.go: connects the payments from before a key rotation to newer tokens
 //   - replacements.go, moves.go: follow the listings that have moved to a new token
 //   - ownblocks.go: raises alerts about the institution's private lists and exceptions
 //   - copies.go: examines the checks that are copied from siblings
@@ -27,16 +27,13 @@
 //
 // # Key rotations
 //
-// A pair of old and new tokens can arrive after the listing. So during a rotation, the node scans new records
-// every two seconds, and searches the whole log at each start. A note stores its payment's newer tokens, so
-// its listings stay reachable after the pair has left the log. A moved listing's replacement takes its place
-// in the note, without an alert. If there is no pair, or a merger may have changed the token too, package
-// moves infers the move from the ledger. A retry after the rotation has another payment key, so it takes over
-// the alerts about its subjects.
+// A listing names its subject's tokens under the two previous keys, so it finds the earlier checks. A moved listing's
+// replacement takes its place in the note, without an alert. If the replacement names no former tokens, package moves
+// infers the move from the ledger.
 //
 // # Missing alerts
 //
-// A listing raises no alert when it expires, or if it uses a newer institution code than the check. Nor does a
-// listed IP range or parent domain, if no range or domain of the same length was listed at the time of the
-// check. A rule change raises none for a payment whose decision was deleted, or that precedes a key rotation.
+// A listing raises no alert when it expires. Nor does a listed IP range or parent domain, if no range or domain of the
+// same length was listed at the time of the check. A rule change raises none for a payment whose decision was deleted.
+// Neither it nor a private block raises one for a payment from before a key rotation.
 package lookback

@@ -11,12 +11,12 @@ import (
 // noteExaminer re-runs the check recorded in a note and compares the answers. It is not safe for
 // concurrent use.
 type noteExaminer struct {
-	keeper  *Keeper
-	query   check.Query
-	verdict risk.Verdict
-	current []store.NotifiedListing // the listings in the new answer
-	told    []store.NotifiedListing // the note's listings, or their replacements
-	pairing pairing
+	keeper   *Keeper
+	query    check.Query
+	verdict  risk.Verdict
+	extended store.PaymentNote
+	current  []store.NotifiedListing // the listings in the new answer
+	told     []store.NotifiedListing // the note's listings, or their replacements
 
 	block, toldBlock store.NotifiedListing // the own block now, and in the note
 
@@ -24,16 +24,22 @@ type noteExaminer struct {
 }
 
 func (k *Keeper) newExaminer() *noteExaminer {
-	return &noteExaminer{keeper: k, pairing: k.newPairing(), expiredBefore: k.expiredBefore()}
+	return &noteExaminer{keeper: k, expiredBefore: k.expiredBefore()}
 }
 
 // hasChanged reports whether the listings of a payment differ from those that the institution was told. It returns
 // false if the note has expired, if this node's data is older than the note, or if a listing cannot be read.
+// e.extended gets the note with its newer tokens.
 func (e *noteExaminer) hasChanged(note *store.PaymentNote) bool {
 	if note.At < e.expiredBefore {
 		return false
 	}
-	fillQuery(&e.query, note)
+	e.extended = *note
+	if err := e.keeper.addNewerTokens(&e.extended); err != nil {
+		e.keeper.Log.Warn("failed to find a subject's newer tokens; the next full search will retry", "error", err)
+		return false
+	}
+	fillQuery(&e.query, &e.extended)
 	if err := e.keeper.checker.Review(&e.query, &e.verdict); err != nil || e.verdict.Head.Size < note.Size || isDamaged(&e.verdict) {
 		return false
 	}
@@ -55,7 +61,8 @@ func (e *noteExaminer) examine(note *store.PaymentNote) ([]store.Alert, bool) {
 		return nil, false
 	}
 	now := e.keeper.stateTime()
-	note.Told = e.told
+	// The note stores its newer tokens, so its listings stay reachable after they have lost their former ones.
+	note.Subjects, note.Asked, note.Told = e.extended.Subjects, e.extended.Asked, e.told
 	alerts := e.compare(note, now)
 	if note.Purpose == risk.PurposeOnboarding {
 		alerts = slices.DeleteFunc(alerts, e.keeper.concernsOnlyOnboarding)
@@ -71,19 +78,6 @@ func (e *noteExaminer) examine(note *store.PaymentNote) ([]store.Alert, bool) {
 		note.Told = append(note.Told, e.block)
 	}
 	return append(raised, e.compareOwnBlocks(note, now)...), true
-}
-
-// examineWithPairs is like examine, but first adds the newer tokens from e.pairing. The note stores them, so its
-// listings stay reachable after the pair has left the log, and an earlier release does not take them for lifted.
-func (e *noteExaminer) examineWithPairs(note *store.PaymentNote) ([]store.Alert, bool) {
-	isExtended := e.pairing.pairs.Extend(note)
-	alerts, hasChanged := e.examine(note)
-	return alerts, hasChanged || isExtended
-}
-
-// isRetried reports whether a retry of the payment gets the alerts about a listing.
-func (e *noteExaminer) isRetried(note *store.PaymentNote, listing *store.NotifiedListing) bool {
-	return len(e.pairing.retries) > 0 && e.pairing.isRetried(note, &e.query.Subjects[listing.Subject])
 }
 
 // fillQuery makes q repeat the check of a note. It shares the note's tokens.
@@ -111,7 +105,7 @@ func (e *noteExaminer) compare(note *store.PaymentNote, now int64) []store.Alert
 		current := &e.current[i]
 		old := e.mergeListingsOfCase(note.Told, current.Listing)
 		switch {
-		case current.Advice == risk.Allow, e.isRetried(note, current):
+		case current.Advice == risk.Allow:
 		case old == nil:
 			alerts = append(alerts, e.newAlert(note, store.Listed, current, now))
 		case current.Advice > old.Advice && current.Advice > note.Advice || current.Level != 0 && current.Level < old.Level:
@@ -120,7 +114,7 @@ func (e *noteExaminer) compare(note *store.PaymentNote, now int64) []store.Alert
 	}
 	for i := range note.Told {
 		old := note.Told[i]
-		if old.Advice > risk.Allow && now < old.Expires && e.mergeListingsOfCase(e.current, old.Listing) == nil && !e.isRetried(note, &old) {
+		if old.Advice > risk.Allow && now < old.Expires && e.mergeListingsOfCase(e.current, old.Listing) == nil {
 			old.Advice = risk.Allow
 			alerts = append(alerts, e.newAlert(note, store.Lifted, &old, now))
 		}

@@ -33,12 +33,11 @@ type Keeper struct {
 	checker    *check.Checker
 	writeError func() error // returns an error if writes must be skipped, e.g. on a full disk
 
-	journal  *store.Journal
-	checks   *checklog.Log // has no records before UseLog
-	backlog  backlog
-	moved    movedListings
-	pairScan pairScan
-	copies   copyWatch
+	journal *store.Journal
+	checks  *checklog.Log // has no records before UseLog
+	backlog backlog
+	moved   movedListings
+	copies  copyWatch
 	// blocksView has the own blocks that the backlog covers. Only maintain uses it.
 	blocksView *check.View
 	// reviewMu is held while notes are examined and changed, which can take several transactions.
@@ -66,13 +65,12 @@ func Open(e *env.Env, state State, checker *check.Checker, writeError func() err
 		Alerts: maxAlerts, First: uint64(e.Now().UnixMicro()),
 	}
 	k := &Keeper{Env: e, state: state, checker: checker, writeError: writeError, checks: &checklog.Log{}}
-	k.moved.detector = moves.NewDetector(state)
+	k.moved.detector = moves.NewDetector(state, e.Converter)
 	k.register(dir, options)
 	var err error
 	if k.journal, err = store.OpenJournal(dir, options); err != nil {
 		return nil, err
 	}
-	k.pairScan.scannedAt, k.pairScan.searched = e.Now().UnixMilli(), map[risk.Token]struct{}{}
 	k.backlog.wake = make(chan struct{}, 1)
 	return k, nil
 }
@@ -154,7 +152,6 @@ func (k *Keeper) Run(ctx context.Context) error {
 	defer stop()
 	group.Go(func() { k.maintain(ctx) })
 	group.Go(func() { k.searchChanges(ctx) })
-	group.Go(func() { k.schedulePairScans(ctx) })
 	select {
 	case <-ctx.Done():
 		return nil

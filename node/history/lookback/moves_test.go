@@ -19,7 +19,7 @@ func (node *testNode) reportToken(lookups ...risk.TokenLookup) risk.ListingID {
 	var items []risk.Item
 	var bodies []risk.Body
 	for _, lookup := range lookups {
-		content := risk.ListingBody{Token: lookup.Token, Epoch: lookup.Epoch, Part: risk.CaseRoleSuspect, Action: risk.Deny, Purposes: risk.AllPurposes, Tier: 2}
+		content := risk.ListingBody{Token: lookup.Token, FormerTokens: node.formerTokens[lookup.Token], Epoch: lookup.Epoch, Part: risk.CaseRoleSuspect, Action: risk.Deny, Purposes: risk.AllPurposes, Tier: 2}
 		data, err := content.Encode()
 		if err != nil {
 			node.t.Fatal(err)

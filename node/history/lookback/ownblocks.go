@@ -85,7 +85,7 @@ func (e *noteExaminer) compareOwnBlocks(note *store.PaymentNote, now int64) []st
 	case block.Advice == 0 && now < told.Expires:
 		block, change = told, store.Lifted
 		block.Advice = risk.Allow
-	case block.Advice <= told.Advice || e.isRetried(note, &block):
+	case block.Advice <= told.Advice:
 		return nil
 	case told.Expires != 0:
 		change = store.Escalated

@@ -2,7 +2,6 @@ package lookback
 
 import (
 	"context"
-	"maps"
 	"math"
 	"slices"
 	"time"
@@ -18,74 +17,33 @@ type pass struct {
 	examiner *noteExaminer
 	review   *review
 
-	collectedPairs []checklog.Pair // see collectPair
-
 	isUrgent    bool // an urgent pass neither pauses nor starts another
 	isDaily     bool // see searchDaily
 	stepStarted time.Time
 }
 
 func (k *Keeper) newPass(ctx context.Context) *pass {
-	p := &pass{Keeper: k, ctx: ctx, examiner: k.newExaminer(), review: k.newReview(), stepStarted: time.Now()}
-	p.review.pairing = &p.examiner.pairing
-	return p
+	return &pass{Keeper: k, ctx: ctx, examiner: k.newExaminer(), review: k.newReview(), stepStarted: time.Now()}
 }
 
-// searchTokens examines the payments that have one of the tokens, or an older token of the same identifier.
-func (p *pass) searchTokens(keys []store.Key) error {
-	found, err := p.searchExactTokens(keys, nil)
-	if err != nil {
+// searchTokens examines the payments that have one of the tokens, or the token that one of them names.
+func (p *pass) searchTokens(changed []store.Key) error {
+	var keys []store.Key
+	var logKeys []uint64
+	for _, key := range changed {
+		for key.Token = range p.Converter.Meanings(key.Token) {
+			keys, logKeys = append(keys, key), append(logKeys, checklog.TokenKey(key.Token))
+		}
+	}
+	if len(keys) == 0 {
+		return nil
+	}
+	if err := p.searchLog(checklog.Search{To: math.MaxInt64, Keys: logKeys}); err != nil {
 		return err
 	}
-	return p.searchOlderTokens(found)
-}
-
-// searchOlderTokens examines the payments that have only the older token of a pair. Each round goes back by one
-// key rotation.
-func (p *pass) searchOlderTokens(found checklog.Pairs) (err error) {
-	known := checklog.Pairs{}
-	for err == nil && len(found) > 0 {
-		p.examiner.pairing.resetCache() // the pairs may be newer than this pass's earlier reviews
-		clear(p.review.finished)
-		maps.Copy(known, found)
-		keys := make([]store.Key, 0, len(found))
-		for older := range found {
-			keys = append(keys, store.Key{Kind: older.Kind, Token: older.Token})
-		}
-		found, err = p.searchExactTokens(keys, known)
-	}
-	return err
-}
-
-// searchExactTokens examines the payments that have one of the tokens. It returns the tokens' pairs, except for
-// the known ones.
-func (p *pass) searchExactTokens(keys []store.Key, known checklog.Pairs) (checklog.Pairs, error) {
-	if len(keys) == 0 {
-		return nil, nil
-	}
-	logKeys := make([]uint64, len(keys))
-	for i := range keys {
-		logKeys[i] = checklog.TokenKey(keys[i].Token)
-	}
-	slices.Sort(logKeys)
-	found := checklog.Pairs{}
-	addPair := func(pair checklog.Pair) {
-		_, hasOlder := slices.BinarySearch(logKeys, checklog.TokenKey(pair.Older.Token))
-		_, hasNewer := slices.BinarySearch(logKeys, checklog.TokenKey(pair.Newer.Token))
-		if _, isKnown := known[pair.Older]; !isKnown && (hasOlder || hasNewer) {
-			found[pair.Older] = pair.Newer
-		}
-	}
-	if err := p.searchLog(checklog.Search{To: math.MaxInt64, Keys: logKeys, OnPair: addPair}, known); err != nil {
-		return nil, err
-	}
-	return found, p.searchNotesOfTokens(keys, known)
-}
-
-func (p *pass) searchNotesOfTokens(keys []store.Key, pairs checklog.Pairs) error {
 	for chunk := range slices.Chunk(keys, tokensPerStep) {
 		for _, key := range chunk {
-			if err := p.searchNotes(func(e store.Examine) error { return p.journal.SearchToken(p.ctx, key, e) }, pairs); err != nil {
+			if err := p.searchNotes(func(e store.Examine) error { return p.journal.SearchToken(p.ctx, key, e) }); err != nil {
 				return err
 			}
 		}
@@ -98,12 +56,7 @@ func (p *pass) searchNotesOfTokens(keys []store.Key, pairs checklog.Pairs) error
 
 // searchAll examines all payments so far.
 func (p *pass) searchAll() error {
-	clear(p.pairScan.searched)
-	p.pairScan.scannedAt = p.Now().UnixMilli()
-	if err := p.searchLog(checklog.Search{To: math.MaxInt64, OnPair: p.collectPair}, nil); err != nil {
-		return err
-	}
-	if err := p.searchCollectedPairs(); err != nil {
+	if err := p.searchLog(checklog.Search{To: math.MaxInt64}); err != nil {
 		return err
 	}
 	ids := make([]uint64, 0, notesPerStep)
@@ -111,7 +64,7 @@ func (p *pass) searchAll() error {
 		for ids = ids[:0]; id < end && len(ids) < notesPerStep; id++ {
 			ids = append(ids, id)
 		}
-		if err := p.searchNotes(func(e store.Examine) error { return p.journal.SearchNotes(ids, e) }, nil); err != nil {
+		if err := p.searchNotes(func(e store.Examine) error { return p.journal.SearchNotes(ids, e) }); err != nil {
 			return err
 		}
 		if err := p.endStep(); err != nil {
@@ -122,12 +75,12 @@ func (p *pass) searchAll() error {
 }
 
 // searchLog reviews the payments of the selected checks whose listings have changed.
-func (p *pass) searchLog(search checklog.Search, pairs checklog.Pairs) error {
+func (p *pass) searchLog(search checklog.Search) error {
 	search.From = max(search.From, p.oldestWanted())
-	search.AfterFile = p.endFile
+	search.AfterFile = p.endStep
 	count := 0
 	err := p.checks.Each(p.ctx, search, func(check *store.PaymentNote) error {
-		p.collect(check, pairs)
+		p.collect(check)
 		if p.review.isFull() {
 			if err := p.runReview(); err != nil {
 				return err
@@ -150,10 +103,10 @@ func (p *pass) searchLog(search checklog.Search, pairs checklog.Pairs) error {
 //
 // If notes have changed, it searches twice. The first search reviews their payments, which may have later checks
 // in the log. The second gets the notes of earlier releases that a review cannot find.
-func (p *pass) searchNotes(search func(store.Examine) error, pairs checklog.Pairs) error {
+func (p *pass) searchNotes(search func(store.Examine) error) error {
 	hasChanges := false
 	err := search(func(note *store.PaymentNote) ([]store.Alert, bool) {
-		if p.collect(note, pairs) {
+		if p.collect(note) {
 			hasChanges = true
 		}
 		return nil, false
@@ -170,13 +123,9 @@ func (p *pass) searchNotes(search func(store.Examine) error, pairs checklog.Pair
 }
 
 // collect adds the payment of a check or note to the review if its listings have changed, and reports whether
-// they have. If pairs is not nil, it considers only a payment to which they add a token.
-func (p *pass) collect(note *store.PaymentNote, pairs checklog.Pairs) bool {
-	extended := *note
-	if pairs != nil && !pairs.Extend(&extended) {
-		return false
-	}
-	if !p.examiner.hasChanged(&extended) {
+// they have.
+func (p *pass) collect(note *store.PaymentNote) bool {
+	if !p.examiner.hasChanged(note) {
 		return false
 	}
 	if note.Identity() != (store.PaymentKey{}) {
@@ -185,4 +134,4 @@ func (p *pass) collect(note *store.PaymentNote, pairs checklog.Pairs) bool {
 	return true
 }
 
-func (p *pass) runReview() error { return p.review.run(p.ctx, p.examiner.examineWithPairs) }
+func (p *pass) runReview() error { return p.review.run(p.ctx, p.examiner.examine) }

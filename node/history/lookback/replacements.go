@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/risknet/risknet/node/base/moves"
-	"github.com/risknet/risknet/node/serving/checklog"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
 )
@@ -132,13 +131,10 @@ func (e *noteExaminer) findTwin(old store.NotifiedListing, candidates []*risk.Li
 
 // showsAnyReplacement reports whether the note's tokens would have found the listing's replacement.
 func (e *noteExaminer) showsAnyReplacement(old store.NotifiedListing, detail *risk.ListingDetail) bool {
-	lookups := e.query.Subjects[old.Subject].Asked
-	i := slices.IndexFunc(lookups, func(lookup risk.TokenLookup) bool { return lookup.Token == detail.Body.Token })
-	if i < 0 || moves.MergersAffect(detail.Listing.Item.Kind) {
-		return false
-	}
-	_, isPaired := checklog.NewerToken(lookups, i)
-	return isPaired
+	item := &detail.Listing.Item
+	return !moves.MergersAffect(item.Kind) && slices.ContainsFunc(e.query.Subjects[old.Subject].Asked, func(lookup risk.TokenLookup) bool {
+		return lookup.Kind == item.Kind && lookup.Scope == item.Scope && lookup.Epoch == detail.Body.Epoch+1
+	})
 }
 
 // readAcrossEpochs returns a listing, and its reporter's listings of the same subject in other epochs. It returns
@@ -175,7 +171,7 @@ func hasSeveralEpochs(lookups []risk.TokenLookup) bool {
 }
 
 // findReplacedCaseMember returns another listing of old's case whose replacement is known, or nil. A note names
-// only one listing of a case, and that listing's subject may be the one without a pair.
+// only one listing of a case, and that listing's subject may be the one without a newer token.
 func (e *noteExaminer) findReplacedCaseMember(old store.NotifiedListing) (*store.NotifiedListing, error) {
 	for i, subject := range e.query.Subjects {
 		if i == int(old.Subject) || !hasSeveralEpochs(subject.Asked) {

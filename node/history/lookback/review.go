@@ -21,7 +21,6 @@ const paymentsPerReview = 1024
 // review is a batch of payments.
 type review struct {
 	keeper   *Keeper
-	pairing  *pairing // if not nil, it is loaded for each batch
 	payments []store.LoggedPayment
 	logKeys  []uint64 // for each payment
 	isAdded  map[store.PaymentKey]bool
@@ -66,11 +65,6 @@ func (r *review) run(ctx context.Context, examine store.Examine) error {
 		r.payments, r.logKeys = r.payments[n:], r.logKeys[n:]
 		if err := cmp.Or(k.writeError(), r.readChecks(ctx, payments, logKeys)); err != nil {
 			return err
-		}
-		if r.pairing != nil {
-			if err := r.pairing.load(ctx, payments); err != nil {
-				return err
-			}
 		}
 		if err := k.journal.SearchPayments(payments, examine); err != nil {
 			return err

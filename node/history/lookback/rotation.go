@@ -1,38 +1,15 @@
 package lookback
 
 import (
-	"context"
-	"math"
-	"sync/atomic"
-	"time"
+	"slices"
 
 	"github.com/risknet/risknet/check"
-	"github.com/risknet/risknet/internal/sys/loop"
-	"github.com/risknet/risknet/node/serving/checklog"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/store"
 )
 
-// A check from before a key rotation lacks the tokens of newer listings. A later check of the same subject
-// supplies the pair (see [checklog.Pair]). If the pair is logged first, the search for the listing's token finds it.
-// This file handles the other order: it reads the log for pairs whose subject already has listings.
-
-const (
-	// pairScanInterval is the time between two scans of the newest records while two epochs are open.
-	pairScanInterval = 2 * time.Second
-	// pairScanOverlap covers the delay between a check's time and its arrival in the log. The next full search
-	// finds the pairs of a slower check.
-	pairScanOverlap = 2 * time.Second
-	// maxSearchedPairs limits pairScan.searched to about 10 MB.
-	maxSearchedPairs = 1 << 18
-)
-
-// pairScan is the progress of the scan for pairs. Except for isDue, it belongs to the searching goroutine.
-type pairScan struct {
-	isDue     atomic.Bool
-	scannedAt int64 // Unix milliseconds
-	// searched caches the older tokens of handled pairs, so that a listed subject's further checks cause no search.
-	searched map[risk.Token]struct{}
-}
+// A check from before a key rotation lacks the tokens of newer listings. But such a listing names the check's token as a
+// former one, and so tells the subject's newer token.
 
 // openEpochs returns the oldest and the newest open epoch, or zeros if the state has none.
 func (k *Keeper) openEpochs() (oldest, newest risk.Epoch, err error) {
@@ -43,81 +20,42 @@ func (k *Keeper) openEpochs() (oldest, newest risk.Epoch, err error) {
 	return epochs.Live[0].Epoch, epochs.Live[len(epochs.Live)-1].Epoch, nil
 }
 
-// mayBeRotating reports whether two epochs are open, or the epochs cannot be read.
-func (k *Keeper) mayBeRotating() bool {
-	oldest, newest, err := k.openEpochs()
-	return err != nil || oldest != newest
+// addNewerTokens appends to each subject the tokens of the listings that name it. The note keeps its identity, which
+// depends on the payee's first token. Its slices are replaced, so a shallow copy stays unchanged.
+func (k *Keeper) addNewerTokens(note *store.PaymentNote) error {
+	start := 0
+	for i := range note.Subjects {
+		// The loop also visits the tokens that it adds, and so follows several rotations.
+		for j := start; j < start+note.Subjects[i].Asked; j++ {
+			newer, err := k.findNewerTokens(note.Asked[j])
+			if err != nil {
+				return err
+			}
+			for _, lookup := range newer {
+				if end := start + note.Subjects[i].Asked; len(note.Asked) < risk.MaxTokenLookups && !slices.Contains(note.Asked[start:end], lookup) {
+					note.Asked, note.Subjects = slices.Insert(slices.Clip(note.Asked), end, lookup), slices.Clone(note.Subjects)
+					note.Subjects[i].Asked++
+				}
+			}
+		}
+		start += note.Subjects[i].Asked
+	}
+	return nil
 }
 
-// schedulePairScans requests scans until ctx is done. Polling keeps this work out of the check path.
-func (k *Keeper) schedulePairScans(ctx context.Context) {
-	schedule := loop.Schedule{Every: pairScanInterval, WaitFirst: true}
-	for range schedule.Rounds(ctx) {
-		k.requestPairScan()
-	}
-}
-
-func (k *Keeper) requestPairScan() {
-	if k.mayBeRotating() {
-		k.pairScan.isDue.Store(true)
-		k.backlog.add(0, false)
-	}
-}
-
-// searchNewPairs examines the payments that the pairs since the last scan connect to a listing.
-func (p *pass) searchNewPairs() error {
-	scan, now := &p.pairScan, p.Now().UnixMilli()
-	from := min(scan.scannedAt, now) - pairScanOverlap.Milliseconds()
-	scan.scannedAt = now // a failed search is followed by a full one
-	search := checklog.Search{From: from, To: math.MaxInt64, OnPair: p.collectPair, AfterFile: p.endFile}
-	if err := p.checks.Each(p.ctx, search, nil); err != nil {
-		return err
-	}
-	return p.searchCollectedPairs()
-}
-
-// collectPair queues a new pair if one of its tokens has listings.
-func (p *pass) collectPair(pair checklog.Pair) {
-	searched := p.pairScan.searched
-	if _, isSearched := searched[pair.Older.Token]; isSearched {
-		return
-	}
-	if !p.mayHaveListings(pair.Newer) && !p.mayHaveListings(pair.Older) {
-		return
-	}
-	if len(searched) >= maxSearchedPairs {
-		clear(searched)
-	}
-	searched[pair.Older.Token] = struct{}{}
-	p.collectedPairs = append(p.collectedPairs, pair)
-}
-
-// mayHaveListings reports whether a token has listings, including ended ones, or cannot be read.
-func (k *Keeper) mayHaveListings(lookup risk.TokenLookup) bool {
-	view := k.checker.Load()
-	if k.checker.IsUnlisted(view.Version, check.Key{Kind: lookup.Kind, Token: lookup.Token}) {
-		return false
-	}
-	// After a start, the filter matches every token until it is built.
-	listings, _, err := k.state.Reader().StandingAt(view.Version, lookup.Kind, lookup.Token, view.Time)
-	return err != nil || len(listings) > 0
-}
-
-// endFile ends a step after a file of the log, and bounds the collected pairs.
-func (p *pass) endFile() error {
-	if len(p.collectedPairs) >= maxBacklog {
-		if err := p.searchCollectedPairs(); err != nil {
-			return err
+func (k *Keeper) findNewerTokens(older risk.TokenLookup) (newer []risk.TokenLookup, err error) {
+	for _, former := range k.Converter.Convert(older.Epoch, older.Token) {
+		view := k.checker.Load()
+		if k.checker.IsUnlisted(view.Version, check.Key{Kind: older.Kind, Token: former}) {
+			continue
+		}
+		listings, _, err := k.state.Reader().StandingAt(view.Version, older.Kind, former, view.Time)
+		if err != nil {
+			return nil, err
+		}
+		for i := range listings {
+			newer = append(newer, risk.TokenLookup{Kind: older.Kind, Scope: older.Scope, Epoch: listings[i].Body.Epoch, Token: listings[i].Body.Token})
 		}
 	}
-	return p.endStep()
-}
-
-func (p *pass) searchCollectedPairs() error {
-	pairs := checklog.Pairs{}
-	for _, pair := range p.collectedPairs {
-		pairs[pair.Older] = pair.Newer
-	}
-	p.collectedPairs = nil
-	return p.searchOlderTokens(pairs)
+	return newer, nil
 }

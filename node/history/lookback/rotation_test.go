@@ -13,8 +13,8 @@ import (
 	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/node/base/config"
 	"github.com/risknet/risknet/node/serving"
-	"github.com/risknet/risknet/node/serving/checklog"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/risk/token"
 )
 
 const (
@@ -36,6 +36,7 @@ func newRotatingNode(t testing.TB) *rotatingNode {
 	node.keys = serving.NewKeys([]serving.TokenKey{
 		{Epoch: 1, Secret: secretOf(1)}, {Epoch: 2, Secret: secretOf(2)}, {Epoch: 3, Secret: secretOf(3)},
 	}, nil)
+	node.formerTokens = map[risk.Token][]risk.Token{}
 	node.crash()
 	node.want()
 	return node
@@ -58,11 +59,26 @@ func (node *rotatingNode) closeEpoch() {
 
 func (node *rotatingNode) report(kind risk.Kind, value string) risk.ListingID {
 	node.t.Helper()
-	lookup, err := node.keys.Current().Ring.ForProtocol(risk.ProtocolVersion).TokenForListing(kind, value)
+	return node.reportToken(node.listingToken(kind, value))
+}
+
+// listingToken also notes the former tokens, as a reporter computes them.
+func (node *rotatingNode) listingToken(kind risk.Kind, value string) risk.TokenLookup {
+	node.t.Helper()
+	ring := node.keys.Current().Ring.ForProtocol(risk.ProtocolVersion)
+	if oldest, _ := node.keys.Current().Epochs(); oldest > 1 {
+		closed, _ := token.NewKeyring(token.NewKey(oldest-1, secretOf(oldest-1)))
+		ring = ring.WithClosedKey(closed)
+	}
+	subject, err := token.Normalise(kind, value)
 	if err != nil {
 		node.t.Fatal(err)
 	}
-	return node.reportToken(lookup)
+	lookup := ring.ListSubject(subject)
+	body := risk.ListingBody{Token: lookup.Token}
+	body.AddFormerTokens(ring.FormerTokens(subject, lookup.Epoch)...)
+	node.formerTokens[lookup.Token] = body.FormerTokens
+	return lookup
 }
 
 // move moves a listing of phone. It also lists another phone, which the inference would take for a replacement.
@@ -76,18 +92,9 @@ func (node *rotatingNode) move(old risk.ListingID) risk.ListingID {
 	return replacement
 }
 
-func (node *rotatingNode) lookUp(institution string) {
-	node.t.Helper()
-	request := &apiv1.CheckRequest{LookUp: true, Subjects: []*apiv1.Subject{{Kind: "phone", Role: "payee", Value: phone}}}
-	if _, err := node.service.Answer(node.t.Context(), request, identity.Identity{Institution: institution}); err != nil {
-		node.t.Fatal(err)
-	}
-}
-
 // want searches, and verifies the new alerts. Each is written as "CHANGE TRANSACTION", in sorted order.
 func (node *rotatingNode) want(want ...string) []*apiv1.Alert {
 	node.t.Helper()
-	node.keeper.requestPairScan()
 	node.searchListingChanges()
 	var got []string
 	alerts := node.alerts(node.cursor)
@@ -148,16 +155,14 @@ func TestListingReachesEveryKindAcrossRotation(t *testing.T) {
 	node.wantNoRepeats()
 }
 
-func TestPairAndListingMeetInAnyOrder(t *testing.T) {
+func TestListingFindsAPaymentFromBeforeTwoRotations(t *testing.T) {
 	for _, steps := range [][]string{
-		{"report", "search", "pair"},
-		{"report", "search", "pair", "crash"},
-		{"report", "search", "pair", "close"},
-		{"report", "search", "pair", "close", "crash"},
-		{"report", "guest", "search", "pair"},
-		{"pair", "close", "search", "crash", "search", "report"},
-		{"pair", "close", "rotate", "pair", "close", "search", "report"},
-		{"pair", "close", "rotate", "report", "search", "pair"},
+		{"report"},
+		{"report", "crash"},
+		{"report", "close", "crash"},
+		{"close", "search", "crash", "search", "report"},
+		{"close", "rotate", "report"},
+		{"close", "rotate", "report", "close"},
 	} {
 		t.Run(fmt.Sprint(steps), func(t *testing.T) {
 			node := newRotatingNode(t)
@@ -169,15 +174,11 @@ func TestPairAndListingMeetInAnyOrder(t *testing.T) {
 				"rotate": node.rotate, "close": node.closeEpoch, "crash": node.crash,
 				"report": func() { id = node.report(risk.KindPhone, phone) },
 				"search": func() { node.want() },
-				"pair":   func() { node.lookUp("member") },
-				"guest":  func() { node.lookUp("guest") },
 			}
 			for _, step := range steps {
 				actions[step]()
 			}
 			node.want("listed ", "listed T-1")
-			node.wantNoRepeats()
-			node.keeper.checks = &checklog.Log{} // the notes must do without the logged pairs
 			node.wantNoRepeats()
 			node.lift(node.Members[0], id)
 			node.want("lifted ", "lifted T-1")
@@ -187,11 +188,10 @@ func TestPairAndListingMeetInAnyOrder(t *testing.T) {
 
 func TestMovedListingIsLiftedWithItsExactReplacement(t *testing.T) {
 	for _, steps := range [][]string{
-		{"pair", "move", "lift"},
-		{"move", "pair", "search", "lift"},
-		{"move", "lift", "search", "pair"},
-		{"move", "pair", "close", "crash", "lift"},
-		{"move", "pair", "close", "rotate", "move", "lift", "search", "pair"},
+		{"move", "lift"},
+		{"move", "close", "crash", "lift"},
+		{"move", "close", "rotate", "move", "lift"},
+		{"move", "close", "rotate", "move", "close", "crash", "lift"},
 	} {
 		for _, isListedFirst := range []bool{true, false} {
 			t.Run(fmt.Sprint(steps, isListedFirst), func(t *testing.T) {
@@ -211,7 +211,6 @@ func TestMovedListingIsLiftedWithItsExactReplacement(t *testing.T) {
 					"move":   func() { id = node.move(id) },
 					"lift":   func() { node.lift(node.Members[0], id) },
 					"search": func() { node.want() },
-					"pair":   func() { node.lookUp("member") },
 				}
 				for _, step := range steps {
 					actions[step]()
@@ -240,15 +239,13 @@ func TestSuspendedReplacementKeepsItsCause(t *testing.T) {
 	node.wantNoRepeats()
 }
 
-func TestPairRevealsThatALiftWasNoMove(t *testing.T) {
+func TestLiftIsNoMoveIfNoListingNamesItsToken(t *testing.T) {
 	node := newRotatingNode(t)
 	old := node.report(risk.KindPhone, phone)
 	node.checkPayment("member", "T-1", phone)
 	node.rotate()
 	node.report(risk.KindPhone, secondPhone)
 	node.Change(node.Members[0], risk.ItemLift, risk.LiftKeepingCase, old)
-	node.want()
-	node.lookUp("member")
 	node.want("lifted T-1")
 	node.wantNoRepeats()
 }
@@ -259,7 +256,6 @@ func TestUnfinishedMoveIsLiftedOnlyIfTheOldEpochIsClosed(t *testing.T) {
 		node.report(risk.KindPhone, phone)
 		node.checkPayment("member", "T-1", phone)
 		node.rotate()
-		node.lookUp("member")
 		replacement := node.report(risk.KindPhone, phone)
 		node.want()
 		if isClosed {
@@ -273,22 +269,18 @@ func TestUnfinishedMoveIsLiftedOnlyIfTheOldEpochIsClosed(t *testing.T) {
 // reportCase reports phone and payerCard as one case, and returns the phone's listing.
 func (node *rotatingNode) reportCase() risk.ListingID {
 	node.t.Helper()
-	card, err := node.keys.Current().Ring.TokenForListing(risk.KindCard, payerCard)
-	if err != nil {
-		node.t.Fatal(err)
-	}
-	return node.reportToken(node.phoneTokens(phone)[0], card)
+	return node.reportToken(node.listingToken(risk.KindPhone, phone), node.listingToken(risk.KindCard, payerCard))
 }
 
-func TestMovedCaseIsLiftedOnceIfOneOfItsSubjectsIsPaired(t *testing.T) {
+func TestMovedCaseIsLiftedOnce(t *testing.T) {
 	subjects := []*apiv1.Subject{{Kind: "phone", Role: "payee", Value: phone}, {Kind: "card", Role: "payer", Value: payerCard}}
-	for _, paired := range subjects {
-		t.Run(paired.Kind, func(t *testing.T) {
+	for _, checked := range subjects {
+		t.Run(checked.Kind, func(t *testing.T) {
 			node := newRotatingNode(t)
 			old := node.reportCase()
 			node.checkSubjects("member", &apiv1.Payment{TransactionId: "T-1"}, subjects...)
 			node.rotate()
-			node.checkSubjects("member", &apiv1.Payment{TransactionId: "T-2"}, paired)
+			node.checkSubjects("member", &apiv1.Payment{TransactionId: "T-2"}, checked)
 			replacement, unrelated := node.reportCase(), node.report(risk.KindPhone, secondPhone)
 			node.want()
 			node.Change(node.Members[0], risk.ItemLift, risk.LiftKeepingCase, old)
@@ -307,6 +299,7 @@ func TestRetryAcrossRotationGetsOneAlert(t *testing.T) {
 	for delay, count := range map[time.Duration]int{time.Minute: 1, 25 * time.Hour: 2} {
 		t.Run(delay.String(), func(t *testing.T) {
 			node := newRotatingNode(t)
+			(&rulesNode{testNode: node.testNode, sources: map[uint32][]byte{}}).activateRules("many observe payee.count_1h >= 1000") // so that payments are recognized
 			card := &apiv1.Subject{Kind: "card", Role: "payer", Value: payerCard}
 			node.checkSubjects("member", &apiv1.Payment{TransactionId: "T-1"}, card, &apiv1.Subject{Kind: "phone", Role: "payee", Value: phone})
 			node.rotate()
@@ -325,7 +318,7 @@ func TestRetryAcrossRotationGetsOneAlert(t *testing.T) {
 }
 
 // BenchmarkAcrossRotation records 250,000 realistic checks before a key rotation and as many during it, of which
-// 1,000 pay one payee. It measures the scan for pairs, and the time to this payee's alerts. Use -benchtime 1x.
+// 1,000 pay one payee. It measures the time to this payee's alerts. Use -benchtime 1x.
 func BenchmarkAcrossRotation(b *testing.B) {
 	const checkCount, payeeCount = 500_000, 1_000
 	d, payments := newRotatingNode(b), benchload.New(1_000_000, 0)
@@ -353,7 +346,6 @@ func BenchmarkAcrossRotation(b *testing.B) {
 		work()
 		b.ReportMetric(time.Since(started).Seconds()*1000, unit)
 	}
-	measure("ms/pair-scan", func() { d.want() })
 	d.report(risk.KindPhone, phone)
 	measure("ms/alerts", d.searchListingChanges)
 	measure("ms/full-search", d.searchEverything)

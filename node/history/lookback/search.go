@@ -105,9 +105,6 @@ func (b *backlog) take() (keys map[store.Key]struct{}, examineAll bool, size uin
 // protected subjects can affect any listing's advice, so they trigger a full search.
 func (k *Keeper) HandleTransaction(tx *store.TransactionChanges) {
 	if k != nil {
-		if tx.EpochsChanged { // scan the last pairs before the cursor passes the end of a rotation
-			k.pairScan.isDue.Store(true)
-		}
 		k.backlog.classifyTransaction(tx, k.Now())
 		k.backlog.add(tx.Head.Size, tx.PolicyChanged || tx.ProtectionsChanged, tx.Linked, tx.Unlinked)
 	}
@@ -117,10 +114,9 @@ func (k *Keeper) HandleTransaction(tx *store.TransactionChanges) {
 // that size, Resume requests a full search.
 //
 // The two differ after a crash or a snapshot restore, when the node cannot know which listings changed.
-// During a key rotation, Resume always requests one, because the last pairs may not have been scanned.
 func (k *Keeper) Resume(size uint64) {
 	if k != nil {
-		k.backlog.add(size, k.journal.Cursor() != size || k.mayBeRotating())
+		k.backlog.add(size, k.journal.Cursor() != size)
 	}
 }
 
@@ -187,20 +183,11 @@ func (k *Keeper) search(ctx context.Context, keys map[store.Key]struct{}, examin
 			return err
 		}
 	}
-	isScanDue := k.pairScan.isDue.Swap(false)
-	if isScanDue {
-		if err := p.searchNewPairs(); err != nil {
-			return err
-		}
-	}
 	if late := k.backlog.takeLateChecks(); late.To != 0 {
-		if err := p.searchLog(late, nil); err != nil {
+		if err := p.searchLog(late); err != nil {
 			k.backlog.addLateCheck(late.From) // so that the next start searches everything
 			return err
 		}
-	}
-	if isScanDue && !examineAll && size == k.journal.Cursor() {
-		return nil // no listing has changed
 	}
 	if err := p.searchEndedMoves(); err != nil {
 		return err

@@ -42,7 +42,8 @@ type testNode struct {
 	queuedNotes []*store.PaymentNote
 	// counterBytes is the memory for velocity counters. Zero is enough for a few hundred payments.
 	counterBytes int64
-	ownLists     []check.ExceptionChange // the last private list
+	ownLists     []check.ExceptionChange     // the last private list
+	formerTokens map[risk.Token][]risk.Token // for reportToken
 }
 
 func newTestNode(t testing.TB) *testNode { return newSibling(t, 0) }
@@ -71,6 +72,7 @@ func (node *testNode) open() {
 		}
 	}
 	var err error
+	node.env.Converter = node.keys.Converter()
 	counters := check.NewVelocityCounters(100, 0, node.counterBytes)
 	// The option Nobody is a function that recognizes placeholder identifiers.
 	node.checker, err = check.New(check.Config{Now: node.now, Nobody: node.keys.NonIdentifyingNote, Products: node.keys.Products, Dynamics: counters})

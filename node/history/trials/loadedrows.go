@@ -33,31 +33,40 @@ type loadedRow struct {
 }
 
 // paidAtOf returns the time of a loaded row or refund, or 0 for any other record.
-func paidAtOf(record *apiv1.HistoryRecord) int64 {
+func paidAtOf(record *apiv1.HistoryRecord) int64 { return readRow(record).GetPayment().GetTimeMs() }
+
+// readRow returns a loaded row or refund, or nil.
+func readRow(record *apiv1.HistoryRecord) *apiv1.Decision {
 	isRow := checklog.IsFor(checklog.Decisions, record.Data) && decisions.MayBeHistory(record.Data)
 	if !isRow && !checklog.IsFor(checklog.Refunds, record.Data) {
-		return 0
+		return nil
 	}
 	d, _ := checklog.ReadDecision(record.Data)
 	if d == nil {
-		return 0
+		return nil
 	}
 	if d.AtMs = record.AtMs; !stored.IsPast(d) {
-		return 0
+		return nil
 	}
-	return d.Payment.GetTimeMs()
+	return d
 }
 
 func (r *rebuild) readLoadedRows(ctx context.Context, period *apiv1.ReadHistoryRequest) *loadedRows {
 	l, bytes := &loadedRows{outcomes: map[string][][]byte{}, isSorted: true}, 0
+	isFresh := map[string]bool{} // the rows whose outcomes look like those of live payments
 	r.history.each(ctx, period, func(record *apiv1.HistoryRecord) bool {
 		if o, _ := checklog.ReadOutcome(record.Data); o != nil {
-			if outcome.Parse(o.Result) != outcome.Approved && stored.LooksPast(o.PaidFromMs, parseID(o.DecisionId).Time()) {
+			if outcome.Parse(o.Result) != outcome.Approved && (isFresh[o.DecisionId] || stored.LooksPast(o.PaidFromMs, parseID(o.DecisionId).Time())) {
 				l.outcomes[o.DecisionId] = append(l.outcomes[o.DecisionId], slices.Clone(record.Data))
 			}
 		} else if bytes < maxSortedBytes {
-			if paidAt := paidAtOf(record); paidAt != 0 {
+			d := readRow(record)
+			paidAt := d.GetPayment().GetTimeMs()
+			if paidAt != 0 {
 				l.rows, bytes = append(l.rows, loadedRow{record, paidAt}), bytes+len(record.Data)
+			}
+			if d.GetHistory() && !stored.LooksPast(paidAt, d.AtMs) {
+				isFresh[d.Answer.GetDecisionId()] = true
 			}
 		}
 		l.isSorted = r.hasTimeLeft(30)

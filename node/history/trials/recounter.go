@@ -51,13 +51,14 @@ func (c *counting) load(d *apiv1.Decision) {
 type recounter struct {
 	*counting
 	needed *rules.NeededFacts
+	reach  int64 // of the needed counters
 	gaps   *counterGaps
 	now    int64 // the time of the current record
 	checks int
 }
 
 func (r *rebuild) newRecounter() *recounter {
-	c := &recounter{needed: r.trial.changes.neededFacts()}
+	c := &recounter{needed: r.trial.changes.neededFacts(), reach: r.trial.changes.reach()}
 	c.gaps = newCounterGaps(r.history.survey, r.plan.countFrom, c.needed)
 	checker := r.checker.NewRecounter(r.plan.checks, func() time.Time { return time.UnixMilli(c.now) }, r.trial.changes.programs()...)
 	c.counting = r.newCounting(checker, r.plan.countFrom, c.needed)
@@ -69,6 +70,9 @@ func (c *recounter) count(d *apiv1.Decision, facts *rules.Facts) {
 	c.load(d)
 	c.gaps.advance(d.AtMs)
 	c.gaps.noteTokenKeys(&c.query, slices.ContainsFunc(c.needed.Counters, func(c *rules.Counter) bool { return c.HasDistinct || !c.IsBuiltIn }))
+	if facts != nil && d.History && c.gaps.completeFor(c.paidAt) >= c.reach {
+		c.forgetStored(facts)
+	}
 	isComplete := c.checker.Recount(&c.query, &c.verdict, facts)
 	if c.checks++; c.checks%recordsPerStep == 0 {
 		c.checker.FitMemory()
@@ -76,5 +80,21 @@ func (c *recounter) count(d *apiv1.Decision, facts *rules.Facts) {
 	}
 	if !isComplete {
 		c.gaps.extend(gapMemory, d.AtMs)
+	}
+}
+
+// forgetStored removes the stored values that are rebuilt. Those of a loaded row can be too high, because the declines of
+// earlier rows may have been loaded after it.
+func (c *recounter) forgetStored(facts *rules.Facts) {
+	facts.Counters = slices.DeleteFunc(facts.Counters, func(r rules.Reading) bool {
+		return slices.ContainsFunc(c.needed.Counters, func(counter *rules.Counter) bool { return counter.ID == r.ID })
+	})
+	if !c.needed.ReadsToday() {
+		return
+	}
+	for _, subjects := range [][]rules.SubjectFacts{facts.ByRole[:], facts.ByKind[:]} {
+		for i := range subjects {
+			subjects[i].Moves.PaidCountToday, subjects[i].Moves.PaidAmountToday = 0, 0
+		}
 	}
 }

@@ -115,9 +115,9 @@ func (t *openedTotal) readValue(name string) error {
 	case t.counter.IsBuiltIn:
 		t.page.Total = new(d.CounterValue(name))
 	case t.page.IsAmount:
-		t.page.Total = new(d.CounterValue(t.counter.Name + ".amount"))
+		t.page.Total = new(d.CounterValue(d.CounterName(t.counter.ID, t.counter.Name) + ".amount"))
 	default:
-		t.page.Total = new(d.CounterValue(t.counter.Name + ".count"))
+		t.page.Total = new(d.CounterValue(d.CounterName(t.counter.ID, t.counter.Name) + ".count"))
 	}
 	return nil
 }

@@ -123,6 +123,7 @@ func (s *Service) fetchRow(ctx context.Context, n *risk.NodeRecord) *apiv1.Statu
 	// counts the exceptions that are not yet hashed with the newest key. ExceptionsAlone means that
 	// the node has no recent copy from another node of its institution.
 	row.CertificateExpiresAtMs, row.ExceptionsLeftBehind = nodeStatus.CertificateExpiresAtMs, nodeStatus.ExceptionsLeftBehind
+	row.OldestSubjectEpoch, row.HasOldMerchantPairs = nodeStatus.OldestSubjectEpoch, nodeStatus.HasOldMerchantPairs
 	// AppliesProtocol is the newest protocol version that the node supports.
 	row.AppliesProtocol, row.ExceptionsAlone = nodeStatus.AppliesProtocol, nodeStatus.ExceptionsAlone
 	row.TokenCommitments, row.ReporterMissing = nodeStatus.TokenCommitments, nodeStatus.ReporterMissing

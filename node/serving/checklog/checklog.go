@@ -49,20 +49,18 @@ type Search struct {
 	From, To int64
 	// Keys are from [TokenKey] or [PaymentKey]. They can collide. If Keys is nil, all checks are selected.
 	Keys []uint64
-	// OnPair, if not nil, receives the pairs of the selected checks, and of the institution's look-ups and refunds.
-	OnPair func(Pair)
 	// AfterFile, if not nil, is called after each file. An error ends the search.
 	AfterFile func() error
 }
 
-// Each visits the selected checks, roughly oldest first. It sorts s.Keys. visit may be nil.
+// Each visits the selected checks, roughly oldest first. It sorts s.Keys.
 func (l *Log) Each(ctx context.Context, s Search, visit Visit) error {
 	segments, err := l.segments(s.From, s.To)
 	if err != nil {
 		return err
 	}
 	slices.Sort(s.Keys)
-	visitRecord := l.visitor(s.OnPair, visit)
+	visitRecord := decoding(visit)
 	for _, segment := range segments {
 		if s.Keys == nil {
 			err = segment.Each(visitRecord)

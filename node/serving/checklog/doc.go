@@ -7,11 +7,6 @@
 //
 // Look-ups and refunds have separate readers, so code that reads payments never sees them.
 //
-// While two token epochs are open, each record contains both tokens of its subjects. The log's index
-// therefore serves as the table of pairs, and memory holds only bounded caches (pairs.go). A search repeats
-// with the older token, once for each rotation. Pairs from other institutions' checks are ignored, because a
-// caller can send any tokens.
-//
 // transcode.go converts a record for the feed without decoding it. FuzzTranscodeAgreesWithDecoding compares
 // the two ways.
 package checklog

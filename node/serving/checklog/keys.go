@@ -46,13 +46,11 @@ func payeeKey(subjects []check.Subject) (key uint64) {
 }
 
 // AppendKeys appends the further index keys of a record. It implements recordlog.Options.MoreKeys.
-// The tokens of a look-up or refund are keys only if the record may contain a [Pair].
 func AppendKeys(keys []uint64, record []byte) []uint64 {
-	if IsFor(Journal, record) {
-		keys = append(keys, spread(binary.LittleEndian.Uint32(record[hashOffset:])))
-	} else if !hasSeveralEpochs(record) {
+	if !IsFor(Journal, record) {
 		return keys
 	}
+	keys = append(keys, spread(binary.LittleEndian.Uint32(record[hashOffset:])))
 	addToken := func(lookup risk.TokenLookup) { keys = append(keys, TokenKey(lookup.Token)) }
 	EachToken(record, addToken)
 	return keys

@@ -16,6 +16,7 @@ import (
 	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/node/base/env"
+	"github.com/risknet/risknet/node/base/moves"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
@@ -26,6 +27,7 @@ import (
 
 // State is the part of the replicated state that complaints need. The store implements it.
 type State interface {
+	moves.State
 	Network() (*risk.Network, error)
 	Institutions() ([]*risk.Institution, error)
 	Complaint(risk.ID) (c *risk.Complaint, sealedTexts [][]byte, err error)
@@ -302,15 +304,18 @@ func (s *Service) SealingKeys(ctx context.Context, req *apiv1.SealingKeysRequest
 	if len(req.Listings) > 0 && s.Caller(ctx).Institution == s.Institution() {
 		_, pendingListings = s.inbox.ForwardedComplaints()
 	}
+	detector := moves.NewDetector(s.state, s.Converter)
 	for _, listingID := range req.Listings {
 		id, err := risk.ParseItemID(listingID)
 		if err != nil {
 			return nil, rpcerror.Errorf(problem.Invalid, "listings: %w", err)
 		}
-		reporter, err := s.state.ReporterOf(id)
-		if err != nil {
+		reporter, reporterErr := s.state.ReporterOf(id)
+		current, err := detector.Follow(s.checker.Load().Version, id, s.currentTime())
+		if err = cmp.Or(reporterErr, err); err != nil {
 			return nil, env.InternalError(err)
 		}
+		resp.CurrentListings = append(resp.CurrentListings, current.String())
 		refusal := ""
 		if err := s.state.MayComplain(ownReporter, id, s.currentTime()); err != nil {
 			riskErr, ok := errors.AsType[*risk.Error](err)

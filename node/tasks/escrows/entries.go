@@ -2,7 +2,6 @@ package escrows
 
 import (
 	"errors"
-	"fmt"
 	"strings"
 	"time"
 
@@ -145,7 +144,12 @@ func (s *Service) updateEscrowSuggestions() error {
 	for _, e := range changed {
 		s.inboxCursor = max(s.inboxCursor, e.Cursor)
 		if e.Kind == risk.KindMerchant.String() && e.Token != nil && isAboutOwnSubject(e) {
-			s.escrowCandidates[fmt.Sprintf("escrow-possible-%x", e.Token.Token)] = &candidate{token: e.Token}
+			// An entry's id has the merchant's first token, and outlasts a key rotation.
+			id, token := "escrow-possible-"+e.Id[strings.LastIndexByte(e.Id, '-')+1:], e.Token
+			if known := s.escrowCandidates[id]; known != nil && known.token.Epoch > token.Epoch {
+				token = known.token
+			}
+			s.escrowCandidates[id] = &candidate{token: token}
 		}
 	}
 	var errs []error
@@ -184,7 +188,13 @@ func (s *Service) updateSuggestion(id string, c *candidate) error {
 		if old.State == inbox.StateDone { // a person has decided against an escrow
 			delete(s.escrowCandidates, id)
 		}
-		return nil
+		if old.Token.GetEpoch() >= c.token.Epoch {
+			return nil
+		}
+		return s.Inbox.Put(id, func(e *apiv1.InboxEntry) bool {
+			e.Token = c.token
+			return false
+		})
 	}
 	return s.Inbox.Put(id, func(e *apiv1.InboxEntry) bool {
 		e.What, e.Kind, e.Token, e.Code, e.SinceMs = "escrow_possible", risk.KindMerchant.String(), c.token, c.code, now

@@ -79,6 +79,7 @@ func (n *testNode) Listings(tokens []*apiv1.AskedToken, now int64) (*escrow.List
 
 func (n *testNode) Position() (uint64, uint32)          { return n.ledgerSize, n.epoch }
 func (n *testNode) AcquirerCode(acquirer string) string { return acquirer }
+func (n *testNode) IsLinked(*escrow.State, int64) bool  { return false }
 func (n *testNode) RefreshHolds(context.Context)        {}
 
 func (n *testNode) MayLackApproval(order string) bool { return order == n.unapprovedOrder }
@@ -254,7 +255,7 @@ func TestEscrowIsSuggestedOnlyForWatchedMerchants(t *testing.T) {
 	n := newTestNode(t)
 	for kind, want := range map[string]bool{"payments_passed": false, "hold_answered": false, "subject_listed": true} {
 		token := &apiv1.AskedToken{Epoch: n.epoch, Token: fmt.Appendf(nil, "%16s", kind)}
-		n.must(n.box.Put(kind, func(e *apiv1.InboxEntry) bool {
+		n.must(n.box.Put(fmt.Sprintf("%s-merchant-%x", kind, token.Token), func(e *apiv1.InboxEntry) bool {
 			e.What, e.Kind, e.Token = kind, "merchant", token
 			return true
 		}))

@@ -8,6 +8,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/risknet/risknet/api/escrow"
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/risk"
 )
 
 // states returns the states of all escrows.
@@ -67,7 +69,7 @@ func (s *Service) syncWithListings(state *escrow.State) error {
 	})
 }
 
-// eventFromListings returns a suspend, resume or end event if the merchant's listings require one.
+// eventFromListings returns a rekey, suspend, resume or end event if the merchant's listings require one.
 // Otherwise it returns nil.
 func (s *Service) eventFromListings(state *escrow.State) (*escrow.Event, error) {
 	now := s.TrustedTime.DeletionTime(s.now()) // an end is final, so no deadline may pass by a wrong clock
@@ -78,7 +80,13 @@ func (s *Service) eventFromListings(state *escrow.State) (*escrow.Event, error) 
 	event := &escrow.Event{Escrow: state.Start.Escrow, LedgerSize: size}
 	isJustified, isSuspended := listings.JustifiesEscrow(), state.SuspendedUntil != 0
 	finding := listings.Finding(state)
+	moved := slices.IndexFunc(listings.All, func(l *risk.ListingDetail) bool {
+		return len(l.Body.FormerTokens) > 0 && uint32(l.Body.Epoch) > escrow.NewestToken(state.Tokens).GetEpoch()
+	})
 	switch {
+	case moved >= 0 && state.End == nil: // so the escrow outlasts any number of keys
+		body := &listings.All[moved].Body
+		event.What, event.Acquirer, event.Tokens = escrow.Rekey, state.Acquirer, []*apiv1.AskedToken{{Epoch: uint32(body.Epoch), Token: body.Token[:]}}
 	case state.End != nil && (isJustified || finding == ""): // a deadline has ended it, so only a finding still matters
 		return nil, nil
 	case isJustified && isSuspended:

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"sync"
 
 	"github.com/risknet/risknet/api/escrow"
 	"github.com/risknet/risknet/api/rpcerror"
@@ -12,6 +13,7 @@ import (
 	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/node/base/env"
+	"github.com/risknet/risknet/node/base/moves"
 	"github.com/risknet/risknet/node/serving"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
@@ -31,6 +33,8 @@ type Merchants interface {
 	// AcquirerCode returns the acquirer's current code. Its merchants are blacklisted under that
 	// code.
 	AcquirerCode(acquirer string) string
+	// IsLinked reports whether listings name an escrow's tokens, although its token key or its code has changed.
+	IsLinked(state *escrow.State, now int64) bool
 }
 
 // Checks validates the subjects of a request in the same way as for a payment check.
@@ -46,6 +50,9 @@ type Network struct {
 	Checker *check.Checker
 	Keys    *serving.Keys
 	Checks  Checks
+
+	mu    sync.Mutex
+	moves *moves.Detector
 }
 
 // maxTokens limits the tokens of a merchant in a request. A merchant has one token for each
@@ -89,22 +96,60 @@ func (n *Network) tokensOf(value string) (tokens []*apiv1.AskedToken, acquirer s
 
 func (n *Network) Listings(tokens []*apiv1.AskedToken, now int64) (*escrow.Listings, uint64, error) {
 	view, reader, epochsInUse := n.Checker.Load(), n.Store.Reader(), n.epochsInUse()
-	listings, seen := &escrow.Listings{Policy: view.Policy(), Now: max(now, view.Time)}, map[risk.Token]bool{}
-	for _, t := range tokens {
-		if len(t.Token) != len(risk.Token{}) || !slices.Contains(epochsInUse, risk.Epoch(t.Epoch)) || seen[risk.Token(t.Token)] {
+	listings, seen := &escrow.Listings{Policy: view.Policy(), Now: max(now, view.Time)}, map[risk.ListingID]bool{}
+	for _, lookup := range n.lookupsOf(tokens) {
+		if !slices.Contains(epochsInUse, lookup.Epoch) {
 			continue // checks ignore tokens of retired keys too
 		}
-		lookup := risk.TokenLookup{Kind: risk.KindMerchant, Epoch: risk.Epoch(t.Epoch), Token: risk.Token(t.Token)}
 		list, _, err := reader.StandingAt(view.Version, lookup.Kind, lookup.Token, listings.Now)
 		if err != nil {
 			return nil, 0, env.InternalError(err)
 		}
 		for i := range list {
-			listings.All = append(listings.All, &list[i])
+			successor, err := moves.NewDetector(n.Store, n.Env.Converter).Successor(view.Version, &list[i], listings.Now)
+			if err != nil {
+				return nil, 0, env.InternalError(err)
+			}
+			if id := list[i].Listing.ID; !seen[id] && successor == nil { // a move is no end
+				listings.All, seen[id] = append(listings.All, &list[i]), true
+			}
 		}
-		seen[lookup.Token], listings.IsProtected = true, listings.IsProtected || view.Protects(lookup, listings.Now)
+		listings.IsProtected = listings.IsProtected || view.Protects(lookup, listings.Now)
 	}
 	return listings, view.Head.Size, nil
+}
+
+// lookupsOf returns a merchant's tokens, and the forms in which the listings of later keys name them.
+func (n *Network) lookupsOf(tokens []*apiv1.AskedToken) (lookups []risk.TokenLookup) {
+	for _, t := range tokens {
+		if len(t.Token) != len(risk.Token{}) {
+			continue
+		}
+		lookups = append(lookups, risk.TokenLookup{Kind: risk.KindMerchant, Epoch: risk.Epoch(t.Epoch), Token: risk.Token(t.Token)})
+		for epoch, former := range n.Env.Converter.Convert(risk.Epoch(t.Epoch), risk.Token(t.Token)) {
+			lookups = append(lookups, risk.TokenLookup{Kind: risk.KindMerchant, Epoch: epoch, Token: former})
+		}
+	}
+	return lookups
+}
+
+func (n *Network) IsLinked(state *escrow.State, now int64) bool {
+	view, keys := n.Checker.Load(), n.Keys.Current()
+	oldest, _ := keys.Epochs()
+	isCodeLinked := n.AcquirerCode(state.Acquirer) == state.Acquirer || keys.IsAbsorbed(state.Acquirer)
+	listings, _, err := n.Listings(state.Tokens, now)
+	if err != nil || view.Protocol() < risk.FirstProtocolWithFormerTokens || !isCodeLinked || escrow.NewestToken(state.Tokens).GetEpoch() < uint32(oldest) {
+		return false
+	}
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.moves == nil {
+		n.moves = moves.NewDetector(n.Store, n.Env.Converter)
+	}
+	return !slices.ContainsFunc(listings.All, func(detail *risk.ListingDetail) bool { // v0.10.0 moves a listing without a link
+		hasMoved, err := n.moves.HasMoved(view, detail, now)
+		return err != nil || hasMoved
+	})
 }
 
 // epochsInUse returns the numbers of the token keys that are still in use, newest first. The number
@@ -154,10 +199,19 @@ func (s *Service) newMerchantEvent(ctx context.Context, merchant *apiv1.Subject,
 	return &escrow.Event{Tokens: tokens, Acquirer: code, By: s.Caller(ctx).Name}, nil
 }
 
-// mustReenterMerchantNumber reports whether a person must reenter an escrow's merchant number. The
-// merchant's token changes whenever the token key or the acquirer's primary code changes. The node
-// cannot compute the new token itself, because it does not store the merchant number.
+// mustReenterMerchantNumber reports whether a person must reenter an escrow's merchant number, because its token has
+// changed and no listing names the old one. The node does not store the number.
 func (s *Service) mustReenterMerchantNumber(state *escrow.State) bool {
 	_, epoch := s.Merchants.Position()
-	return state.End == nil && (!state.HasEpoch(epoch) || s.Merchants.AcquirerCode(state.Acquirer) != state.Acquirer)
+	return state.End == nil && (!state.HasEpoch(epoch) || s.Merchants.AcquirerCode(state.Acquirer) != state.Acquirer) && !s.Merchants.IsLinked(state, s.now())
+}
+
+// OldestEpoch returns the oldest token key on which an open escrow depends, or 0.
+func (s *Service) OldestEpoch() (oldest uint32) {
+	for _, state := range s.states() {
+		if epoch := escrow.NewestToken(state.Tokens).GetEpoch(); state.End == nil {
+			oldest = min(cmp.Or(oldest, epoch), epoch)
+		}
+	}
+	return oldest
 }

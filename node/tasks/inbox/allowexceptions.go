@@ -5,6 +5,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/node/base/importrun"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/risk/duty"
 	"github.com/risknet/risknet/store"
@@ -83,7 +84,13 @@ func (k *Keeper) laterReportEvents(view *check.View, exception *check.Exception,
 	second := view.Exceptions().Lookup(check.Key{Kind: exception.Kind, Token: duty.SecondToken(token)})
 	for i := range listings {
 		detail, l := &listings[i], &listings[i].Listing
-		isLater := start.YieldsToListing(l.ID.Leaf, l.ReportedAt) || start.YieldsToRevision(detail, baseline)
+		reportedAt := l.ReportedAt
+		if detail.Body.SinceLeaf != 0 {
+			if leaf, _, _ := importrun.Read(k.state, detail.FirstLeaf()); leaf != nil { // otherwise it counts as new
+				reportedAt = leaf.At
+			}
+		}
+		isLater := start.YieldsToListing(detail.FirstLeaf(), reportedAt) || start.YieldsToRevision(detail, baseline)
 		isRecent := now-l.ChangedAt < DoneRetention.Milliseconds() // or its closed entry may have been deleted
 		isOwnBlock := second != nil && second.InForce(now) && second.Reporter == l.Reporter && second.Changed > exception.Changed
 		// The advice follows the report. A hidden key cannot wait for it, because no scan finds the key again.

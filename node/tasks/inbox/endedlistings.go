@@ -126,10 +126,10 @@ func listingsOf(entry *apiv1.InboxEntry) (ids []risk.ListingID) {
 	return ids
 }
 
-// splitListings separates the listings that have ended as wrong from the others. It omits deleted ones.
+// splitListings separates the listings that have ended as wrong from the others. It follows moves, and omits deleted ones.
 func (k *Keeper) splitListings(view *check.View, ids []risk.ListingID) (valid, wrong []*risk.ListingDetail, err error) {
 	for _, id := range ids {
-		detail, err := k.state.Reader().ByID(view.Version, id)
+		detail, err := k.state.Reader().ByID(view.Version, k.follow(view, id))
 		if err != nil {
 			return nil, nil, err
 		}

@@ -94,7 +94,7 @@ type Keeper struct {
 func OpenKeeper(e *env.Env, records *shared.Store, state State, checker *check.Checker, alerts Alerts, reporterID func() risk.ID) (*Keeper, error) {
 	k := newKeeper(e)
 	k.state, k.checker, k.alerts, k.reporterID = state, checker, alerts, reporterID
-	k.moves = moves.NewDetector(state)
+	k.moves = moves.NewDetector(state, e.Converter)
 	k.hidden.isPending = map[check.HiddenKey]bool{}
 	checker.OnHiddenKey(k.addHiddenKey)
 	var err error

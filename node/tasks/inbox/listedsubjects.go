@@ -41,7 +41,7 @@ type importedSubjects struct {
 // the subjects that those entries cover. These subjects need no separate entry.
 func (k *Keeper) mergeIntoImportEntries(view *check.View, changedSubjects map[store.Key]risk.Epoch, now int64) (map[store.Key]bool, error) {
 	byImport, reader := map[*knownImport]*importedSubjects{}, k.state.Reader()
-	for key := range changedSubjects {
+	for key, epoch := range changedSubjects {
 		listings, err := k.watchedListings(reader, view, key, now)
 		if err != nil {
 			return nil, err
@@ -50,7 +50,7 @@ func (k *Keeper) mergeIntoImportEntries(view *check.View, changedSubjects map[st
 		if err != nil {
 			return nil, err
 		}
-		if e := k.Get(subjectEntryID(key)); imp == nil || e != nil && isHandled(e) && (e.Acted || e.What != "subject_cleared") {
+		if e := k.Get(k.findEntry(key, listings)); imp == nil || e != nil && isHandled(e) && (e.Acted || e.What != "subject_cleared") {
 			continue
 		}
 		if byImport[imp] == nil {
@@ -60,9 +60,10 @@ func (k *Keeper) mergeIntoImportEntries(view *check.View, changedSubjects map[st
 		for i := range listings {
 			listingPtrs[i] = &listings[i]
 		}
-		byImport[imp].keys, byImport[imp].advice = append(byImport[imp].keys, key), max(byImport[imp].advice, view.StrictestAdvice(key.Kind, key.Token, listingPtrs, now))
+		present := presentKey(key, epoch, listings)
+		byImport[imp].keys, byImport[imp].advice = append(byImport[imp].keys, key), max(byImport[imp].advice, view.StrictestAdvice(key.Kind, present.Token, listingPtrs, now))
 		byImport[imp].hasOtherPurposes = byImport[imp].hasOtherPurposes || !concernOnlyOnboarding(listings, now)
-		byImport[imp].settlement = byImport[imp].settlement.stricter(subjectSettlement(view, key, listings, now))
+		byImport[imp].settlement = byImport[imp].settlement.stricter(subjectSettlement(view, present, listings, now))
 	}
 	mergedSubjects, events, obsoleteEntryIDs := map[store.Key]bool{}, []event(nil), []string(nil)
 	for imp, subjects := range byImport {
@@ -103,10 +104,7 @@ func (k *Keeper) mergeIntoImportEntries(view *check.View, changedSubjects map[st
 
 // watchedListings returns the listings that count for a watched subject, including those of its related tokens.
 func (k *Keeper) watchedListings(reader *store.Reader, view *check.View, subject store.Key, now int64) (listings []risk.ListingDetail, err error) {
-	k.mu.Lock()
-	keys := append([]store.Key{subject}, k.related.bySubject[subject]...)
-	k.mu.Unlock()
-	for _, key := range keys {
+	for _, key := range k.keysOf(subject) {
 		if k.checker.IsUnlistedIn(view, check.Key(key)) { // true of nearly all, and much cheaper than a seek
 			continue
 		}
@@ -117,7 +115,7 @@ func (k *Keeper) watchedListings(reader *store.Reader, view *check.View, subject
 		listings = append(listings, slices.DeleteFunc(found, func(detail risk.ListingDetail) bool {
 			foundBy, covering, isWatched := k.findWatchedToken(&detail)
 			isCountedElsewhere := isWatched && (foundBy != key || covering != subject)
-			isAccountsCard := key.Kind == risk.KindCard && key != subject
+			isAccountsCard := key.Kind == risk.KindCard && subject.Kind != risk.KindCard
 			return isCountedElsewhere || isAccountsCard && k.isAddedToWatchedAccount(reader, view, &detail.Listing)
 		})...)
 	}
@@ -133,7 +131,7 @@ func (k *Keeper) findSoleImport(listings []risk.ListingDetail, now int64) (imp *
 		if !isShownInInbox(detail, now) {
 			continue
 		}
-		listingImport, err := k.findImport(detail.Listing.ID.Leaf)
+		listingImport, err := k.findImport(detail.FirstLeaf())
 		if err != nil || imp != nil && listingImport != imp {
 			return nil, nil, err
 		}
@@ -296,7 +294,7 @@ func (k *Keeper) isStillListed(view *check.View, imp *knownImport, now int64) (b
 		if err != nil {
 			return false, err
 		}
-		listings = slices.DeleteFunc(listings, func(detail risk.ListingDetail) bool { return k.imports[detail.Listing.ID.Leaf] != imp })
+		listings = slices.DeleteFunc(listings, func(detail risk.ListingDetail) bool { return k.imports[detail.FirstLeaf()] != imp })
 		for i := range listings {
 			if isShownInInbox(&listings[i], now) {
 				return true, nil

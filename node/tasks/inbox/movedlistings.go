@@ -48,3 +48,9 @@ func (k *Keeper) hasImportMoved(view *check.View, imp *knownImport, now int64) (
 	}
 	return false, nil
 }
+
+// follow returns the listing to which a listing has moved, or else id. The caller reads that listing, and so meets any error.
+func (k *Keeper) follow(view *check.View, id risk.ListingID) risk.ListingID {
+	current, _ := k.moves.Follow(view.Version, id, max(k.Now().UnixMilli(), view.Time))
+	return current
+}

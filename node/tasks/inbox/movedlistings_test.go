@@ -76,7 +76,7 @@ func (m moveTest) want(step string, want ...string) {
 			m.t.Fatalf("%s: got %v, want %v", step, got, want)
 		}
 		clear(m.imports) // as after a restart
-		m.moves = moves.NewDetector(m.state)
+		m.moves = moves.NewDetector(m.state, m.Converter)
 	}
 }
 

@@ -91,7 +91,11 @@ func (k *Keeper) paymentEntriesByListing() map[string]string {
 // undone or proved wrong. The entry is cleared only if all others were too. cause is the position of
 // the undo command in the ledger.
 func (k *Keeper) undonePaymentsEvent(view *check.View, entry *apiv1.InboxEntry, listing risk.ListingID, undone undoneReport, cause ledgerRange) (event, error) {
-	otherListings, _, err := k.splitListings(view, slices.DeleteFunc(listingsOf(entry), func(id risk.ListingID) bool { return id == listing }))
+	ids := listingsOf(entry)
+	if i := slices.IndexFunc(ids, func(id risk.ListingID) bool { return k.follow(view, id) == listing }); i >= 0 {
+		listing = ids[i] // as the entry knows it
+	}
+	otherListings, _, err := k.splitListings(view, slices.DeleteFunc(ids, func(id risk.ListingID) bool { return id == listing }))
 	if err != nil || len(otherListings) == 0 {
 		return cause.newEvent(entry.Id, func(e *apiv1.InboxEntry) bool {
 			if e.What == "payments_cleared" {

@@ -51,7 +51,8 @@ const (
 type watchList struct {
 	createdAt        int64 // Unix milliseconds; 1 if migrated from an older version
 	subjectCount     int
-	localRecordCount int // records added by this node
+	oldestEpoch      uint32 // 0 if it is empty
+	localRecordCount int    // records added by this node
 }
 
 // watchRecordID is the parsed form of KIND/TIME/NODE/NUMBER.
@@ -156,7 +157,8 @@ func (k *Keeper) applyWatched(r *shared.Record, needsLookup bool) {
 			k.related.add(key, risk.Token(data[len(key.Token):]))
 		} else {
 			key.Token = risk.Token(data[4:])
-			k.watched[key] = watchedSubject{risk.Epoch(binary.BigEndian.Uint32(data))}
+			epoch := binary.BigEndian.Uint32(data)
+			k.watched[key], list.oldestEpoch = watchedSubject{risk.Epoch(epoch)}, min(cmp.Or(list.oldestEpoch, epoch), epoch)
 		}
 		if needsLookup {
 			k.changedSubjects[key] = struct{}{}
@@ -248,17 +250,34 @@ func (k *Keeper) wakeUp() {
 // expire without any command.
 func (k *Keeper) scheduleSubjectRecheck() {
 	entries, _ := k.After(0, MaxEntries, nil)
-	k.mu.Lock()
-	defer k.mu.Unlock()
 	for _, e := range entries {
 		kind, err := risk.ParseKind(e.Kind)
 		if err != nil || len(e.Token.GetToken()) != len(risk.Token{}) || e.What == "subject_cleared" {
 			continue
 		}
-		if key, ok := k.subjectOf(store.Key{Kind: kind, Token: risk.Token(e.Token.Token)}); ok {
+		shown := &risk.ListingDetail{Listing: risk.Listing{Item: risk.Item{Kind: kind}}, Body: risk.ListingBody{Token: risk.Token(e.Token.Token)}}
+		_, key, isWatched := k.findWatchedToken(shown)
+		if id, err := risk.ParseItemID(e.Listing); !isWatched && err == nil { // it may be watched under another token
+			if detail, _ := k.state.Reader().ByID(k.checker.Load().Version, id); detail != nil {
+				_, key, isWatched = k.findWatchedToken(detail)
+			}
+		}
+		if isWatched {
+			k.mu.Lock()
 			k.changedSubjects[key] = struct{}{}
+			k.mu.Unlock()
 		}
 	}
+}
+
+// OldestWatchedEpoch returns the oldest token key of a watched subject, or 0.
+func (k *Keeper) OldestWatchedEpoch() (oldest uint32) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	for _, list := range k.watchLists {
+		oldest = min(cmp.Or(oldest, list.oldestEpoch), cmp.Or(list.oldestEpoch, oldest))
+	}
+	return oldest
 }
 
 // subjectChanges holds the watched subjects whose listings have changed.
@@ -332,6 +351,7 @@ func (k *Keeper) updateWatched(view *check.View, changes subjectChanges) error {
 // has acted on it.
 func (k *Keeper) subjectEvents(view *check.View, key store.Key, epoch risk.Epoch, listings []risk.ListingDetail, now int64) ([]event, error) {
 	entryKind, mostSevere, newest := "", (*risk.ListingDetail)(nil), risk.ListingID{}
+	var newestReport risk.ListingID // a listing that has only moved is as old as its predecessor
 	listingPtrs := make([]*risk.ListingDetail, len(listings))
 	for i := range listings {
 		detail := &listings[i]
@@ -341,12 +361,16 @@ func (k *Keeper) subjectEvents(view *check.View, key store.Key, epoch risk.Epoch
 			if entryKind != "subject_listed" || detail.Listing.Item.Level < mostSevere.Listing.Item.Level {
 				entryKind, mostSevere = "subject_listed", detail
 			}
-			newest = laterListing(newest, detail.Listing.ID)
+			report := detail.Listing.ID
+			if detail.Body.SinceLeaf != 0 {
+				report = risk.ListingID{Leaf: detail.FirstLeaf()}
+			}
+			newest, newestReport = laterListing(newest, detail.Listing.ID), laterListing(newestReport, report)
 		case detail.Listing.StateAt(now) == risk.Suspended && entryKind == "":
 			entryKind, mostSevere = "subject_suspended", detail
 		}
 	}
-	id := subjectEntryID(key)
+	id := k.findEntry(key, listings)
 	previous := k.Get(id)
 	if entryKind == "" && previous == nil {
 		return nil, nil // the subject was never listed
@@ -366,10 +390,15 @@ func (k *Keeper) subjectEvents(view *check.View, key store.Key, epoch risk.Epoch
 			return nil, err
 		}
 	}
+	key = presentKey(key, epoch, listings)
 	shown := key
+	for i := range listings {
+		if listings[i].Body.Token == key.Token {
+			epoch = listings[i].Body.Epoch
+		}
+	}
 	if mostSevere != nil && mostSevere.Listing.Item.Kind != key.Kind { // the entry must lead to the page with the listing
-		shown, _, _ = k.findWatchedToken(mostSevere)
-		epoch = mostSevere.Body.Epoch
+		shown, epoch = store.Key{Kind: mostSevere.Listing.Item.Kind, Token: mostSevere.Body.Token}, mostSevere.Body.Epoch
 	}
 	// The ledger range is empty, because the event is not tied to a command.
 	return []event{ledgerRange{view.Head.Size, view.Head.Size}.newEvent(id, func(e *apiv1.InboxEntry) bool {
@@ -388,11 +417,11 @@ func (k *Keeper) subjectEvents(view *check.View, key store.Key, epoch risk.Epoch
 			advice = view.StrictestAdvice(key.Kind, key.Token, listingPtrs, now)
 			e.Advice, e.NewestListing = advice.String(), laterListing(previousNewest, newest).String()
 		}
-		hasChanged := before != subjectState{e.What, e.Listing}
+		hasChanged := before.entryKind != e.What || before.listing != e.Listing && mostSevere.Body.SinceLeaf == 0
 		hasChanged = markOnboardingOnly(e, entryKind == "subject_listed" && concernOnlyOnboarding(listings, now)) || hasChanged
 		e.IsTermination = len(e.Purposes) > 0 && hasTermination(listings, now)
 		isSettlementStricter := subjectSettlement(view, key, listings, now).writeTo(e)
-		mustAct := hasChanged || isSettlementStricter || laterListing(previousNewest, newest) != previousNewest || advice > previousAdvice
+		mustAct := hasChanged || isSettlementStricter || laterListing(previousNewest, newestReport) != previousNewest || advice > previousAdvice
 		if !hasChanged && advice == previousAdvice {
 			return mustAct
 		}

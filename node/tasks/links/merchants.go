@@ -87,6 +87,20 @@ func (k *Keeper) allMerchants() iter.Seq[merchant] {
 	}
 }
 
+// WatchesOnlyOldKey reports whether the watched merchants are from before a running key rotation. No listing names the
+// new token of a merchant that is not reported yet, so a link to a new case needs another watch.
+func (k *Keeper) WatchesOnlyOldKey(oldest, newest risk.Epoch) bool {
+	if oldest == newest {
+		return false
+	}
+	for r := range k.merchants.All() {
+		if strings.HasPrefix(r.ID, watchedPrefix) && len(r.Value) >= merchantHeaderBytes {
+			return risk.Epoch(binary.BigEndian.Uint32([]byte(r.Value[:4]))) < newest // a watch replaces all records
+		}
+	}
+	return false
+}
+
 // saveWatched adds watched merchants. If replaceAll is true, they atomically replace all
 // previously watched merchants.
 func (k *Keeper) saveWatched(merchants []merchant, replaceAll bool) error {

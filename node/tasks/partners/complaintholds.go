@@ -114,11 +114,13 @@ func (s *Service) findComplaintHolds(ctx context.Context, c *risk.Complaint) (af
 	var merchants []*apiv1.AskedToken
 	for _, l := range listings {
 		affected.merchant, affected.code = &apiv1.AskedToken{Epoch: uint32(l.Body.Epoch), Token: l.Body.Token[:]}, uint32(l.Listing.Item.Code)
-		tokens, err := s.addTokensUnderOtherKeys(ctx, []*apiv1.AskedToken{affected.merchant}, holds)
+		tokens, err := s.addTokensUnderOtherKeys(ctx, append(s.namedTokens(&l.Body, holds), affected.merchant), holds)
 		if err != nil {
 			return affected, err
 		}
-		merchants = append(merchants, tokens...)
+		if merchants = append(merchants, tokens...); len(l.Body.FormerTokens) > 0 { // so a hold under the previous key can be compared
+			merchants = append(merchants, &apiv1.AskedToken{Epoch: uint32(l.Body.Epoch) - 1})
+		}
 	}
 	hasLost := c.Reporter == s.ReporterID() && c.State != risk.Lapsed
 	for _, h := range holds {

@@ -76,6 +76,24 @@ func (s *Service) findMerchants(ctx context.Context, orders []string) ([][]*apiv
 	return merchants, err
 }
 
+// namedTokens returns the tokens of holds that a listing names as former tokens of its merchant.
+func (s *Service) namedTokens(body *risk.ListingBody, holds []*apiv1.Hold) (tokens []*apiv1.AskedToken) {
+	for _, h := range holds {
+		for _, t := range h.MerchantTokens {
+			var token risk.Token
+			copy(token[:], t.Token)
+			isNamed := slices.Contains(body.FormerTokens, token)
+			for _, former := range s.Converter.Convert(risk.Epoch(t.Epoch), token) {
+				isNamed = isNamed || slices.Contains(body.FormerTokens, former)
+			}
+			if isNamed {
+				tokens = partner.MerchantTokens(append(tokens, t))
+			}
+		}
+	}
+	return tokens
+}
+
 // addTokensUnderOtherKeys adds the tokens (keyed hashes) that a merchant has under other token keys. A token
 // cannot be converted from one key to another. However, checks and holds made while two keys were
 // in use contain both tokens, which shows that the tokens belong together. The same is true of the

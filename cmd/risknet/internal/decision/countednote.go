@@ -43,7 +43,7 @@ func noteLoad(cmd *cobra.Command, l client.LoadCounts) {
 		cli.Note(cmd, "%s repeated a payment that the node had already, and did not count again", i18n.Count(l.Known, "row"))
 	}
 	if l.Covered > 0 {
-		cli.Note(cmd, "counters skipped %s, because they have that period already and its decisions are gone", i18n.Count(l.Covered, "row"))
+		cli.Note(cmd, "%s did not count, because the counters have that period already; its decisions are gone, so the node cannot tell whether a row is new", i18n.Count(l.Covered, "row"))
 	}
 	if l.Unstored > 0 {
 		cli.Note(cmd, "warning: %s counted, but the node has no room for the decisions, so trials, new counters and findings lack them; raise decisions.bytes", i18n.Count(l.Unstored, "row"))

@@ -298,7 +298,7 @@ func newDecisionShowCommand() *cobra.Command {
 		Long: `Shows why a payment got its advice: the request, the reasons for the advice, the rules that matched,
 and the values that these rules used.
 
-For each counter that these rules read, it lists the stored payments behind the total, newest first,
+For each counter that these rules read, it lists the stored payments behind the total, last checked first,
 if you may search decisions. It also says how much of the total has no stored decision. Use --total
 to open any other counter value of the decision, or to get the next page.
 

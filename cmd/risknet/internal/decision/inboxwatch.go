@@ -45,8 +45,8 @@ list each time. An empty file changes nothing. A file with an invalid line is re
 lines, use --partial.
 
 Your node receives only hashes of the identifiers, and does not send them to other institutions.
-Register all customers again whenever the network rotates its token key (the key for hashing
-identifiers).
+A watch outlasts one rotation of the token key (the key for hashing identifiers). The hub tells
+you if you must register your customers again.
 
 To hear when a merchant's owner is listed, name several kinds, such as --kind
 merchant,company,person,account. Each kind needs a column of its own, and replaces your earlier list

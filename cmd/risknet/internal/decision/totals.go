@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"strings"
 
 	"github.com/jedib0t/go-pretty/v6/table"
 	"github.com/spf13/cobra"
@@ -65,15 +66,25 @@ func (f *totalFlags) open(ctx context.Context, c *client.Client, d *apiv1.Decisi
 		}
 		return opened, nil
 	}
-	for _, p := range programs {
-		for _, name := range []string{f.name, rules.OwnPrefix + f.name} {
+	short := strings.TrimPrefix(f.name, rules.CounterPrefix)
+	var known []string
+	for _, total := range explain.TotalsOf(d, programs) {
+		if known = append(known, total.Values[0].Name); total.Label == short || total.Label == rules.OwnPrefix+short {
+			short = total.Values[0].Name
+		}
+	}
+	for _, name := range []string{short, rules.OwnPrefix + short} {
+		for _, p := range programs {
 			if value, ok := p.FindValue(name); ok {
 				one := f.openTotal(ctx, c, d, explain.TotalOf(value))
 				return []totalJSON{one}, one.err
 			}
 		}
 	}
-	return nil, problem.Errorf("total: the rules of this decision have no counter value %.100q; use a name such as own/near_limit.amount or payer.count_1h", f.name)
+	if len(known) == 0 {
+		return nil, problem.Errorf("total: the rules of this decision have no counter value %.100q; use a name such as own/near_limit.amount or payer.count_1h", f.name)
+	}
+	return nil, problem.Errorf("total: the rules of this decision have no counter value %.100q; use one of %s", f.name, strings.Join(known, ", "))
 }
 
 func (f *totalFlags) openTotal(ctx context.Context, c *client.Client, d *apiv1.Decision, total explain.Total) totalJSON {

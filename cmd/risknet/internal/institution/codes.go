@@ -146,7 +146,12 @@ func changeInstitutionCodes(cmd *cobra.Command, edit func(*admin.CodesChange) ([
 		if err != nil {
 			return err
 		}
+		network, err := c.Network(cmd.Context())
+		if err != nil {
+			return err
+		}
 		change := admin.NewCodesChange(directory)
+		change.OmitsMarks = network.Protocol < risk.FirstProtocolWithFormerTokens
 		changedEntries, err := edit(change)
 		if err != nil {
 			return problem.Usage.Wrap(err)
@@ -226,7 +231,9 @@ func newCodeAddCommand() *cobra.Command {
 					if err := change.MoveToSuccessor(*replaces, names[0]); err != nil {
 						return nil, err
 					}
-					cli.Note(cmd, "identifiers with the code %s get new tokens, so their velocity counters start from zero; ask the institutions to repeat risknet inbox watch and to run risknet escrow rekey for these identifiers", *replaces)
+					if change.OmitsMarks {
+						cli.Note(cmd, "identifiers with the code %s get new tokens, so their velocity counters start from zero; ask the institutions to repeat risknet inbox watch and to run risknet escrow rekey for these identifiers", *replaces)
+					}
 				}
 				institution, err := change.Add(kinds, names...)
 				if err != nil {

@@ -155,7 +155,7 @@ start the node again after you have given it the right key.`,
 			return err
 		}
 		cli.Note(cmd, "when an import moves a listing to the new key, payers who already passed an identity check for that listing get step_up once more")
-		cli.Note(cmd, "listings and own-list entries count as new once they move to the new key, so exceptions other than allow then stop softening them; to soften them again, remove and add the exception after the move")
+		cli.Note(cmd, "own-list entries count as new once they move to the new key, so exceptions other than allow then stop softening them; to soften them again, remove and add the exception after the move")
 		err = cli.Confirm(cmd, *yes, "Open epoch %d? Any node that lacks this epoch's key will stop.", epoch)
 		if err != nil {
 			return err
@@ -188,6 +188,9 @@ To keep its exceptions, each institution must first enter them again. The comman
 and refuses if a node still has old exceptions or does not respond. To go ahead without a node's
 response, pass the node's name with --without.
 
+It also refuses while an institution's watches or escrows depend on a key that new listings would no
+longer name. That happens at every second rotation, and "risknet inbox watch" resolves it.
+
 To close the epoch even though listings, protections or exceptions will be lost, pass --anyway.
 The next import then reports suspended, disputed and capped subjects again, without restriction.`,
 		Example: "  risknet epoch close --number 1 --yes\n" +
@@ -214,7 +217,6 @@ The next import then reports suspended, disputed and capped subjects again, with
 		} else {
 			question = cli.Tr("{sentences}%s %s", question, cli.Tr("Subjects that were cleared under this key can then be reported again."))
 		}
-		cli.Note(cmd, "warning: where callers send tokens, declared counters lose the payments from before the rotation, so their limits start again; raw identifiers keep their counts while the old key stays in token_keys")
 		err = cli.Confirm(cmd, *yes, "%s", question)
 		if err != nil {
 			return err
@@ -230,7 +232,10 @@ The next import then reports suspended, disputed and capped subjects again, with
 			if err := verifyNoExceptionIsLost(cmd, c, *ignoredNodes); err != nil {
 				return err
 			}
-			return verifyNoListingIsLost(cmd, c, uint32(epoch))
+			if err := verifyNoListingIsLost(cmd, c, uint32(epoch)); err != nil {
+				return err
+			}
+			return explain.VerifyNoLinkIsLost(cmd.Context(), c, network, uint32(epoch))
 		}
 		return changeEpoch(cmd, &risk.CloseEpoch{Epoch: epoch}, epoch, "closed", validate)
 	}

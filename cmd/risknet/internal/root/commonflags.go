@@ -11,7 +11,7 @@ import (
 // commonFlags lists, for each command with more than ten flags, the five to ten that most people need.
 // --help shows them first, in this order, and -h describes only them. They include those that the guide uses.
 var commonFlags = map[string]string{
-	"check":            "subject amount amount-decimal currency transaction-id channel phase fact file explain",
+	"check":            "subject amount amount-decimal currency transaction-id channel phase fact file amounts",
 	"decision list":    "transaction subject advice since rule limit",
 	"decision outcome": "transaction decision file column time note",
 	"decision report":  "file subject complete since code column strict dry-run yes",
