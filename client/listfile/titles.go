@@ -83,7 +83,7 @@ var fieldsByTitle = func() map[string]string {
 		"amount":         "transaction_amount 金额 交易金额",
 		"currency":       "ccy currency_code 币种 交易币种",
 		"time":           "transaction_time 时间 交易时间",
-		"transaction_id": "order_id order_no transaction_no 订单号 交易号 交易单号 流水号 交易流水号",
+		"transaction_id": "order_id order_no transaction_no 订单号 交易号 流水号 交易流水号",
 		"mcc":            "商户类别码 行业类别码",
 		"result":         "outcome 结果 交易结果 处理结果 巡检结果 检查结果 inspection_result",
 		"next":           "next_inspection next_inspection_date next_date 下次巡检 下次巡检日期 下次巡检时间 下次检查日期",
